@@ -23,7 +23,8 @@ export default defineConfig({
 		// scripts/test/lane.ts sets the variable, because projects ignore --maxWorkers.
 		maxWorkers: Number(process.env["DISCO_TEST_WORKERS"] ?? 2),
 		pool: "forks",
-		// Node imports the files itself. Vite's runner would make each use of an import a call of a getter. `vi.mock` does not work this way.
+		// Node imports the files itself. Vite's runner would make each use of an import a call of a getter. `vi.mock` does
+		// not work this way.
 		experimental: { viteModuleRunner: false, nodeLoader: false },
 		execArgv: ["--enable-source-maps", "--import", resolve("test/support/load-typescript.mjs")],
 		testTimeout: timeoutMs,
@@ -46,7 +47,8 @@ export default defineConfig({
 				extends: true,
 				test: {
 					name: "unit",
-					// Files share the modules of their process, because loading them again for each file takes longer than the tests.
+					// Files share the modules of their process, because loading them again for each file takes longer than the
+					// tests.
 					isolate: false,
 					include: [`${sources}/**/*.{test,sim}.ts`, "test/fuzz/**/*.test.ts"],
 					setupFiles: [propertySeed],

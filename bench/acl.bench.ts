@@ -82,6 +82,7 @@ async function fill(host: string, token: string): Promise<string> {
 		if (response.status !== 200) throw new Error(`${path}: ${response.text}`);
 		return JSON.parse(response.text) as { readonly SecretID: string };
 	};
+
 	await put(paths["one key"], "value");
 	for (let node = 0; node < 20; node++) {
 		await put("/v1/catalog/register", {
@@ -90,9 +91,11 @@ async function fill(host: string, token: string): Promise<string> {
 			Service: { Service: "web", Port: node },
 		});
 	}
+
 	if (token === "") return "";
 	const rules = ["key_prefix", "node_prefix", "service_prefix"].map((each) => `${each} "" { policy = "read" }`);
 	await put("/v1/acl/policy", { Name: "read", Rules: rules.join("\n") });
+
 	return (await put("/v1/acl/token", { Policies: [{ Name: "read" }] })).SecretID;
 }
 

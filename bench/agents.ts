@@ -65,6 +65,7 @@ export async function startAgent(
 	const log = openSync(join(dir, "log"), "w");
 	const child = spawn(...onCores(cores, program, args), { stdio: ["ignore", log, log] });
 	const ended = new Promise<void>((resolve) => child.once("close", () => resolve()));
+
 	child.once("error", () => undefined);
 	const close = async () => {
 		const killer = setTimeout(() => child.kill("SIGKILL"), 10_000);
@@ -73,6 +74,7 @@ export async function startAgent(
 		clearTimeout(killer);
 		rmSync(dir, { recursive: true, force: true });
 	};
+
 	const deadlineMs = performance.now() + 30_000;
 	while (performance.now() < deadlineMs) {
 		const response = await exchange(host, "GET", `/v1/health/service/consul?passing&token=${managementToken}`).catch(
@@ -81,6 +83,7 @@ export async function startAgent(
 		if (response?.status === 200 && response.text.length > 10) return { name, host, process: child, close };
 		await new Promise((resolve) => setTimeout(resolve, 100));
 	}
+
 	child.kill("SIGKILL");
 	throw new Error(`${name} on ${host} was not ready within 30 s; its log is ${join(dir, "log")}`);
 }
@@ -119,6 +122,7 @@ export function exchange(
 				);
 			},
 		);
+
 		outgoing.on("timeout", () => outgoing.destroy(new Error(`${method} ${path}: no answer in time`)));
 		outgoing.on("error", reject);
 		outgoing.end(body);

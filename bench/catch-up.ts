@@ -17,6 +17,7 @@ const catchUpMaxMs = 600_000;
 async function putLatencies(host: string, over: () => boolean): Promise<readonly number[]> {
 	const agent = new HttpAgent({ keepAlive: true, maxSockets: connections });
 	const latencies: number[] = [];
+
 	const put = (key: string) =>
 		new Promise<void>((resolve, reject) => {
 			const beganMs = performance.now();
@@ -30,9 +31,11 @@ async function putLatencies(host: string, over: () => boolean): Promise<readonly
 			outgoing.on("error", reject);
 			outgoing.end("x".repeat(100));
 		});
+
 	const writer = async (id: number) => {
 		for (let count = 0; !over(); count++) await put(`latency/${id}/${count % 100}`);
 	};
+
 	await Promise.all(Array.from({ length: connections }, (_, id) => writer(id)));
 	agent.destroy();
 	return latencies;

@@ -48,6 +48,7 @@ async function measure(name: Agent["name"], host: string): Promise<void> {
 	arrivals.clear();
 	connectionsMost = 0;
 	const agent = await startAgent(name, host);
+
 	try {
 		const { port } = target.address() as { port: number };
 		const { port: silentPort } = silent.address() as { port: number };

@@ -78,6 +78,7 @@ export async function startCluster(
 				agent.process = spawn(command, args, { stdio: ["ignore", log, log] });
 			},
 		};
+
 		agent.start();
 		return agent;
 	});

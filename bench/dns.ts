@@ -52,6 +52,7 @@ export async function dns(rounds: number, seconds: number): Promise<void> {
 	const agents = [await startAgent("disco", "127.56.20.1"), await startAgent("consul", "127.56.20.2")];
 	const echoHost = "127.56.20.3";
 	const child = spawn(process.execPath, ["-e", echo, echoHost], { stdio: ["ignore", "pipe", "inherit"] });
+
 	try {
 		await once(child.stdout, "data");
 		for (const { host } of agents) await fill(host);
@@ -82,6 +83,7 @@ async function compare(load: Load, sides: readonly Side[], rounds: number, secon
 	const asked = load.by === "tcp" ? sides.slice(0, 2) : sides;
 	const perSecond = asked.map((): number[] => []);
 	const perCpuSecond = asked.map((): number[] => []);
+
 	for (let round = 0; round < rounds; round++) {
 		for (const [at, side] of asked.entries()) {
 			const beforeMs = cpuMs(side.pid);
@@ -93,12 +95,14 @@ async function compare(load: Load, sides: readonly Side[], rounds: number, secon
 			perCpuSecond[at]?.push((rate * seconds * 1000) / (cpuMs(side.pid) - beforeMs));
 		}
 	}
+
 	const ratio = ([ours, theirs]: readonly number[][]) =>
 		formatSpread(spread((ours ?? []).map((value, round) => value / (theirs?.[round] ?? Number.NaN))), "x");
 	const figures = asked.map(
 		({ name }, at) =>
 			`${name} ${formatSpread(spread(perSecond[at] ?? []))} [${formatSpread(spread(perCpuSecond[at] ?? []))}]`,
 	);
+
 	console.log(`${load.label.padEnd(18)}${ratio(perSecond)} [${ratio(perCpuSecond)}]\n    ${figures.join("   ")}`);
 }
 
@@ -166,6 +170,7 @@ async function latencies(host: string): Promise<readonly [number, number]> {
 		...labels,
 		Buffer.from([0, 0, 1, 0, 1]),
 	]);
+
 	for (let number = 0; number < probes; number++) {
 		const startMs = performance.now();
 		const answered = once(socket, "message");
@@ -174,6 +179,7 @@ async function latencies(host: string): Promise<readonly [number, number]> {
 		found.push(performance.now() - startMs);
 		await new Promise((resolve) => setTimeout(resolve, 5));
 	}
+
 	socket.close();
 	found.sort((a, b) => a - b);
 	return [found[Math.floor(probes * 0.5)] ?? 0, found[Math.floor(probes * 0.99)] ?? 0];

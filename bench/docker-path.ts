@@ -24,13 +24,16 @@ export async function dockerPath(rounds: number): Promise<void> {
 		const images = ["scripts/docker-images.sh", "scripts/image.sh"];
 		return insidePrivateEngine(41, images, ["bench/main.ts", "docker-path"]);
 	}
+
 	const dir = mkdtempSync(join(tmpdir(), "bench-path-"));
 	const children: ChildProcess[] = [];
+
 	const start = (program: string, args: readonly string[]) => {
 		const child = spawn(process.execPath, [`dist/${program}.js`, ...args], { stdio: ["ignore", "ignore", "inherit"] });
 		children.push(child);
 		return child;
 	};
+
 	const config = join(dir, "haproxy.cfg");
 	try {
 		start("disco", [

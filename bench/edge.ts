@@ -104,6 +104,7 @@ async function create(
 async function firstResponse({ httpPort, httpsPort, name }: Contender, host: string, secure = false): Promise<number> {
 	let answeredMs: number | undefined;
 	const options = { host: "127.0.0.1", headers: { host }, agent: false };
+
 	const ask = async () => {
 		const request = secure
 			? httpsRequest({ ...options, port: httpsPort, servername: host, rejectUnauthorized: false })
@@ -111,6 +112,7 @@ async function firstResponse({ httpPort, httpsPort, name }: Contender, host: str
 		const [response] = await once(request.end(), "response");
 		if (response.resume().statusCode === 200) answeredMs ??= performance.now();
 	};
+
 	let failure: unknown;
 	for (const endMs = performance.now() + patienceMs; answeredMs === undefined; await sleep(5)) {
 		if (performance.now() > endMs) throw new Error(`${name} does not serve ${host}`, { cause: failure });
@@ -118,6 +120,7 @@ async function firstResponse({ httpPort, httpsPort, name }: Contender, host: str
 			failure = error;
 		});
 	}
+
 	return answeredMs;
 }
 
@@ -149,6 +152,7 @@ async function measureReplacements(): Promise<void> {
 	let container = await create("shop", host);
 	await container.start();
 	await Promise.all(running.map((one) => firstResponse(one, host)));
+
 	for (const overlaps of [true, false]) {
 		const loads = running.map(({ httpPort }) =>
 			startLoad({ address: `127.0.0.1:${httpPort}`, host, requestsPerSecond: 100 }),
@@ -177,11 +181,13 @@ async function measureThroughput(): Promise<void> {
 	const caddy = startCaddy(dir, certificates, "localhost", `${IPAddress}:8000`);
 	running.push(caddy);
 	await Promise.all(running.map((one) => firstResponse(one, "localhost", true)));
+
 	const script = join(dir, "varied.lua");
 	writeFileSync(
 		script,
 		'local n = 0\nrequest = function()\n\tn = n + 1\n\treturn wrk.format("GET", "/items/" .. n .. "?page=" .. n % 7)\nend\n',
 	);
+
 	for (const scheme of ["http", "https"]) {
 		const rates = running.map((): number[] => []);
 		for (let round = 0; round < rounds; round++) {
@@ -192,6 +198,7 @@ async function measureThroughput(): Promise<void> {
 		}
 		report(`requests per CPU second, ${scheme}`, running, rates);
 	}
+
 	await running.pop()?.programs[0]?.stop();
 }
 
@@ -251,11 +258,13 @@ async function measureManyRoutes(): Promise<void> {
 	const { Address = "", Port = 0 } = (await client.health.service("first")).value[0]?.Service ?? {};
 	const status = async () => ((await (await fetch("http://127.0.0.1:9480/v1/templates")).json()) as Status).Balancer;
 	let added = 0;
+
 	const add = async () => {
 		const host = `many${++added}.example.com`;
 		await client.agent.registerService({ Name: `many${added}`, Address, Port, Meta: { route: host } });
 		return host;
 	};
+
 	for (const count of [0, 1_000]) {
 		let last = "";
 		while (added < count) last = await add();
@@ -274,6 +283,7 @@ async function measureManyRoutes(): Promise<void> {
 			`one more route with a certificate after ${before?.Routes.length}, ms: ${formatSpread(spread(started))} from docker start, ${formatSpread(spread(registered))} from its registration; ${reloads} reloads`,
 		);
 	}
+
 	client.close();
 }
 

@@ -1,5 +1,5 @@
 import { exchange } from "./agents.ts";
-import { type Cluster, putOnce, formatRow, startCluster, until } from "./cluster-processes.ts";
+import { type Cluster, formatRow, putOnce, startCluster, until } from "./cluster-processes.ts";
 
 const rounds = Number(process.env["BENCH_ROUNDS"] ?? 5);
 
@@ -10,14 +10,17 @@ export async function measureFailoverMs(cluster: Cluster): Promise<number> {
 	const begunMs = performance.now();
 	victim.process.kill("SIGKILL");
 	await until("a write", async () => (await putOnce(cluster.client.host)) === 200);
+
 	const tookMs = performance.now() - begunMs;
 	await ended;
 	victim.start();
+
 	await until("all servers are healthy again", async () => {
 		const { status, text } = await exchange(cluster.client.host, "GET", "/v1/operator/autopilot/health");
 		const voters = text.match(/"Voter":\s*true/g)?.length ?? 0;
 		return status === 200 && voters === 3;
 	});
+
 	return tookMs;
 }
 

@@ -46,13 +46,16 @@ function start(): void {
 		"disco-env": [discoEnv, "-prefix", "app", "date", "+%s%N"],
 	};
 	const figures = new Map<string, number[]>(Object.keys(commands).map((name) => [name, []]));
+
 	for (let round = 0; round < rounds; round++) {
 		for (const [name, words] of Object.entries(commands)) figures.get(name)?.push(untilExecMs(words));
 	}
+
 	for (const [name, values] of figures) console.log(`${name.padEnd(18)} ${formatSpread(spread(values), " ms")}`);
 	const bareMs = figures.get("node:http + spawn") ?? [];
 	const above = (figures.get("disco-env") ?? []).map((ms, round) => ms - (bareMs[round] ?? Number.NaN));
 	console.log(`disco-env above it, pair by pair: ${formatSpread(spread(above), " ms")}`);
+
 	// On a busy machine, CPU time is more reliable than elapsed time.
 	for (const [name, words] of Object.entries(commands)) {
 		const perStart = Array.from({ length: 3 }, () => measureCpuMs(words));
@@ -80,6 +83,7 @@ async function change(): Promise<void> {
 	const line = `date +%s%N >> ${stamps}; exec sleep 1000`;
 	const words = ["-prefix", "app", "-exec-kill-signal", "SIGTERM", "/bin/sh", "-c", line];
 	const program = spawn(process.execPath, [discoEnv, ...words], { env, stdio: "ignore" });
+
 	const stamp = async (count: number) => {
 		for (;;) {
 			const lines = readFileSync(stamps, "utf8").split("\n");
@@ -87,6 +91,7 @@ async function change(): Promise<void> {
 			await new Promise((resolve) => setTimeout(resolve, 5));
 		}
 	};
+
 	try {
 		await stamp(1);
 		const values: number[] = [];

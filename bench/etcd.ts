@@ -62,6 +62,7 @@ async function onEtcd(): Promise<Cluster> {
 				logger: silentLogger,
 			}),
 	);
+
 	for (const log of logs) await log.start();
 	return {
 		name: "etcd",
@@ -79,6 +80,7 @@ async function onRaft(): Promise<Cluster> {
 	const servers = peers.map(({ id, port }) => ({ id, address: `${host}:${port}`, voter: true }));
 	const closers: (() => unknown)[] = [];
 	const logs: RaftLog<number>[] = [];
+
 	for (const [at, self] of servers.entries()) {
 		const transport = new StreamTransport({ network: nodeNetwork, clock: nodeClock });
 		const log = new RaftLog<number>({
@@ -112,6 +114,7 @@ async function onRaft(): Promise<Cluster> {
 			() => listener.close(),
 		);
 	}
+
 	return {
 		name: "raft",
 		leader: await leaderOf(logs),
@@ -144,6 +147,7 @@ async function measure({ leader }: Cluster, writers: number) {
 	const beganMs = performance.now();
 	const used = process.cpuUsage();
 	const latenciesMs: number[] = [];
+
 	const write = async () => {
 		for (let atMs = beganMs; atMs < beganMs + seconds * 1_000; ) {
 			await leader.propose(command);
@@ -152,9 +156,11 @@ async function measure({ leader }: Cluster, writers: number) {
 			atMs = nowMs;
 		}
 	};
+
 	await Promise.all(Array.from({ length: writers }, write));
 	const { user, system } = process.cpuUsage(used);
 	const count = latenciesMs.length;
+
 	return { perSecond: count / seconds, latencyMs: spread(latenciesMs).median, processorUs: (user + system) / count };
 }
 

@@ -28,8 +28,10 @@ export async function putAll(host: string, count: number, put: (number: number) 
 					`PUT ${path} HTTP/1.1\r\nHost: ${host}:8500\r\nContent-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`,
 				);
 			};
+
 			let response = "";
 			socket.on("connect", go);
+
 			socket.on("data", (chunk: Buffer) => {
 				response += chunk.toString("latin1");
 				const headEnd = response.indexOf("\r\n\r\n");
@@ -41,6 +43,7 @@ export async function putAll(host: string, count: number, put: (number: number) 
 				response = "";
 				go();
 			});
+
 			socket.on("error", reject);
 			// After `resolve` this has no effect.
 			socket.on("close", () => reject(new Error(`${host} closed the connection`)));

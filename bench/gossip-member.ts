@@ -1,5 +1,6 @@
 /**
- * Runs one member of a pool with disco's gossip and nothing else, which bench/gossip.ts compares with a real serf agent.
+ * Runs one member of a pool with disco's gossip and nothing else, which bench/gossip.ts compares with a real serf
+ * agent.
  *
  *   node gossip-member.js NAME HOST JOIN_HOST
  */

@@ -7,7 +7,7 @@
  * A line on standard input fires the given number of events, or prints how many members the first one considers alive.
  */
 import { NodeDirectory } from "../agent/gossip/swim/node-directory.ts";
-import { addressBytes, toNodeState, type PoolNode } from "../agent/gossip/swim/pool-node.ts";
+import { addressBytes, type PoolNode, toNodeState } from "../agent/gossip/swim/pool-node.ts";
 import { gossipPort, makeMember } from "./gossip-pool.ts";
 
 const [countText = "", network = ""] = process.argv.slice(2);

@@ -5,7 +5,9 @@ import { nodeClock, nodeNetwork, nodeRandom } from "../lib/node/index.ts";
 
 export const gossipPort = 7946;
 
-/** Creates a member, which the caller must start. Its settings are those of serf's LAN profile unless others are given. */
+/**
+ * Creates a member, which the caller must start. Its settings are those of serf's LAN profile unless others are given.
+ */
 export function makeMember(
 	name: string,
 	host: string,

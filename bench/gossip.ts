@@ -64,6 +64,7 @@ async function startAll(
 		String(count - 3),
 		network,
 	]);
+
 	await once(others.stdout as NodeJS.ReadableStream, "data");
 	const first = `${network}.8.1`;
 	const [serfHost, memberHost, agentHost] = [1, 2, 3].map((at) => `${network}.7.${at}`) as [string, string, string];
@@ -77,6 +78,7 @@ async function startAll(
 		"-log-level=err",
 		`-join=${first}:${gossipPort}`,
 	]);
+
 	serf.stdout?.resume();
 	const member = run(process.execPath, [own("gossip-member"), "member", memberHost, first]);
 	const agent = run(process.execPath, [
@@ -90,6 +92,7 @@ async function startAll(
 		],
 		...["-log-level=err", "-dns-port=-1", `-retry-join=${first}:${gossipPort}`],
 	]);
+
 	agent.stdout?.resume();
 	return {
 		others,

@@ -13,7 +13,7 @@ import { join } from "node:path";
 import { type Balancer, createBalancer, startUpstreams, type Upstreams } from "../test/support/balancer.ts";
 import { startLoad } from "../test/support/load.ts";
 import { spread } from "./statistics.ts";
-import { cpuMs, dist, stopProgram, type SourceAgent, startSource, until } from "./template-agents.ts";
+import { cpuMs, dist, type SourceAgent, startSource, stopProgram, until } from "./template-agents.ts";
 
 const events = Number(process.argv[2] ?? 1_000);
 const kind = process.argv[3] === "consul" ? "consul" : "disco";
@@ -49,6 +49,7 @@ async function measure({ name, block }: (typeof ways)[number]): Promise<void> {
 	await registerAll(agent, upstreams, there);
 	const balancer = createBalancer(mkdtempSync(join(dir, "way-")), bind);
 	const renderer = startRenderer(balancer, block);
+
 	try {
 		await until("the file and its command", () => balancer.reloads() === 1);
 		await balancer.start();
@@ -96,18 +97,21 @@ function startRenderer(balancer: Balancer, block: string | undefined): ChildProc
 	const source = `${balancer.file}.ctmpl`;
 	const config = `${balancer.file}.hcl`;
 	writeFileSync(source, balancer.template(block === undefined ? plainServers : '{{ haproxyServers "api" }}'));
+
 	const command = block === undefined ? `command = "${balancer.reloadCommand}"` : "";
 	const haproxy =
 		block === undefined
 			? ""
 			: `haproxy { socket = "${balancer.socket}" config = "${balancer.file}" reload = "${balancer.reloadCommand}"
 				backend "api" { server_line = "check inter 2s" ${block} } }`;
+
 	writeFileSync(
 		config,
 		`consul { address = "${agent.host}:8500" }
 		template { source = "${source}" destination = "${balancer.file}" ${command} }
 		${haproxy}`,
 	);
+
 	return spawn(process.execPath, [`${dist}/disco-template.js`, "-config", config], {
 		stdio: "ignore",
 	});

@@ -141,6 +141,7 @@ async function throughput(): Promise<void> {
 		"entryPoints.web.address=:9080",
 		`providers.file.filename=${routes}`,
 	];
+
 	await at(1).docker(
 		"run",
 		"-d",
@@ -153,6 +154,7 @@ async function throughput(): Promise<void> {
 		...flags.map((flag) => `--${flag}`),
 	);
 	await eventually("Traefik", async () => (await ask(1, "load", { port: 9080 })) === 200);
+
 	const script = file(
 		"varied.lua",
 		'local n = 0\nrequest = function() n = n + 1; return wrk.format("GET", "/items/" .. n .. "?page=" .. n % 7) end',
@@ -163,6 +165,7 @@ async function throughput(): Promise<void> {
 		{ name: "on the container's machine", target: addressOf(1), pids: own },
 		{ name: "Traefik on that machine", target: `${addressOf(1)}:9080`, pids: await pidsOf(1, "traefik") },
 	].map((each) => ({ ...each, rates: [] as number[] }));
+
 	for (let round = 0; round < rounds; round++) {
 		for (const { name, target, pids, rates } of contenders) {
 			const usedMs = () => pids.reduce((sum, pid) => sum + cpuMs(pid), 0);
@@ -180,6 +183,7 @@ async function throughput(): Promise<void> {
 			rates.push((1_000 * Number(/(\d+) requests in/.exec(output)?.[1])) / (usedMs() - beforeMs));
 		}
 	}
+
 	for (const { name, rates } of contenders)
 		console.log(`requests per CPU second, ${name}: ${formatSpread(spread(rates))}`);
 	await at(1).docker("rm", "-f", "traefik");
@@ -226,13 +230,16 @@ async function replacements(): Promise<void> {
 async function power(): Promise<void> {
 	const containers = await Promise.all([0, 1, 2].map((machine) => run(machine, "power")));
 	const inDns = () => knot.resolver.resolve4(powerHost);
+
 	const isWhole = async () => {
 		await cluster.allVote();
 		for (const machine of cluster.all) await machine.disco("routes", powerHost);
 		return (await inDns()).length === 3;
 	};
+
 	const [unused, unlisted, returned]: [number[], number[], number[]] = [[], [], []];
 	await eventually("all machines serve", isWhole, 120_000);
+
 	for (const [lost, container] of containers.entries()) {
 		await sleep(5_000);
 		const stop = sendSteadily(async (count) => {
@@ -252,6 +259,7 @@ async function power(): Promise<void> {
 		await eventually("all machines serve", isWhole, 120_000);
 		returned.push(performance.now() - startedMs);
 	}
+
 	console.log(`a machine loses its power: until the others send nothing to it, ms: ${formatSpread(spread(unused))}`);
 	console.log(`a machine loses its power: until it has left DNS, ms: ${formatSpread(spread(unlisted))}`);
 	console.log(`it starts again: until it votes, serves and is in DNS, ms: ${formatSpread(spread(returned))}`);

@@ -70,7 +70,8 @@ const standaloneBenchmarks: Readonly<Record<string, () => Promise<void>>> = {
 
 const words = process.argv.slice(2);
 const unknown = words.find(
-	(word) => !["new", "write", ...Object.keys(standaloneBenchmarks)].includes(word) && !rows.some((row) => isNamed(row, word)),
+	(word) =>
+		!["new", "write", ...Object.keys(standaloneBenchmarks)].includes(word) && !rows.some((row) => isNamed(row, word)),
 );
 if (unknown !== undefined || settings.length === 0) {
 	const names = [...rows.map(({ name }) => name), ...Object.keys(standaloneBenchmarks)];

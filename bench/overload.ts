@@ -56,9 +56,11 @@ async function measure(name: LoadName): Promise<string> {
 	const memory = watchMemory(target);
 	const { answered, refused } = await runLoad(name, { host: target.host, nodeName: nodeName(target), seconds });
 	const during = witness.report();
+
 	await pause(recoveryMs);
 	witness.report();
 	await pause(afterMs);
+
 	const after = witness.report();
 	witness.stop();
 	const noticed = cluster
@@ -76,6 +78,7 @@ async function measure(name: LoadName): Promise<string> {
 		`${milliseconds(after, 1)}${after.times.length === 0 ? failures(after) : ""}`,
 		noticed,
 	];
+
 	return `| ${cells.join(" | ")} |`;
 }
 

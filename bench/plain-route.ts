@@ -1,5 +1,6 @@
 /**
- * Compares a route without options with a minimal configuration of the same HAProxy. Needs h2load (Debian's nghttp2-client).
+ * Compares a route without options with a minimal configuration of the same HAProxy. Needs h2load (Debian's
+ * nghttp2-client).
  *
  *   npm run bench -- plain-route
  */

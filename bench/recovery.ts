@@ -37,6 +37,7 @@ function startServer(name: "disco" | "consul", host: string, dir: string): Serve
 	const [command = "", ...args] = [...program, "agent", ...own, `-bind=${host}`, `-client=${host}`, "-hcl", settings];
 	const begunMs = performance.now();
 	const child = spawn(command, args, { stdio: ["ignore", log, log] });
+
 	closeSync(log);
 	const ended = new Promise((resolve) => child.once("close", resolve));
 	return {
@@ -62,9 +63,11 @@ async function fillLog(host: string, dir: string, from: number, to: number): Pro
 	const data = join(dir, "data");
 	const transport = new StreamTransport({ network: nodeNetwork, clock: nodeClock });
 	let onLeading: () => void = () => undefined;
+
 	const leading = new Promise<void>((resolve) => {
 		onLeading = resolve;
 	});
+
 	const log = new RaftLog<undefined>({
 		self: { id: readFileSync(join(data, "node-id"), "utf8").trim(), address: `${host}:8300` },
 		clock: nodeClock,
@@ -86,13 +89,16 @@ async function fillLog(host: string, dir: string, from: number, to: number): Pro
 			if (leads) onLeading();
 		},
 	});
+
 	await log.start();
 	await leading;
+
 	for (let next = from; next < to; ) {
 		const count = Math.min(waitingMax, to - next);
 		await Promise.all(Array.from({ length: count }, (_, at) => log.propose(putCommand(next + at))));
 		next += count;
 	}
+
 	await log.close();
 	transport.close();
 }

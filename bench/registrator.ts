@@ -1,7 +1,7 @@
 /**
- * Measures disco-registrator with disco and with the real Consul, on a private Docker engine: from Docker's events to the
- * catalog and to DNS, bursts, and memory. Prints the engine's own time separately. 50 containers are real; 500 are simulated by
- * a Docker API.
+ * Measures disco-registrator with disco and with the real Consul, on a private Docker engine: from Docker's events to
+ * the catalog and to DNS, bursts, and memory. Prints the engine's own time separately. 50 containers are real; 500 are
+ * simulated by a Docker API.
  *
  *   node --import tsx bench/registrator.ts [ROUNDS]
  */
@@ -67,6 +67,7 @@ async function oneContainer(): Promise<void> {
 		"sleep",
 		"1000",
 	);
+
 	const resolver = new Resolver();
 	resolver.setServers([`${host}:8600`]);
 	const startMs: number[] = [];
@@ -74,6 +75,7 @@ async function oneContainer(): Promise<void> {
 	const catalogMs: number[] = [];
 	const dnsMs: number[] = [];
 	const events = await dockerEvents();
+
 	try {
 		for (let round = -1; round < rounds; round++) {
 			const listed = untilCatalog("one", 1);
@@ -97,6 +99,7 @@ async function oneContainer(): Promise<void> {
 		events.close();
 		await docker("rm", "-f", "one");
 	}
+
 	print(`  start event -> catalog        ${formatSpread(spread(startMs))}`);
 	print(`  die event -> gone             ${formatSpread(spread(dieMs))}`);
 	print(`  docker start -> catalog       ${formatSpread(spread(catalogMs))}`);
@@ -119,6 +122,7 @@ async function burstOfReal(count: number): Promise<void> {
 			"1000",
 		);
 	}
+
 	const events = await dockerEvents();
 	try {
 		await docker("start", ...names);
@@ -147,10 +151,12 @@ async function burstOfSimulated(count: number): Promise<void> {
 			const idleMb = residentMb(pid);
 			const beganAt = performance.now();
 			for (const [index, name] of names.entries()) api.start(name, 10_000 + index);
+
 			const upAt = await untilExact("api", count + 1);
 			const cpu = cpuMs(pid);
 			const halfAt = performance.now();
 			for (const name of names) api.die(name);
+
 			const downAt = await untilExact("api", 1);
 			for (const [index, name] of names.entries()) api.start(name, 20_000 + index);
 			await untilExact("api", count + 1);
@@ -201,6 +207,7 @@ async function dockerEvents() {
 	const socketPath = (process.env["DOCKER_HOST"] ?? "").replace(/^unix:\/\//, "");
 	const request = get({ socketPath, path: "/events?filters=%7B%22event%22%3A%5B%22start%22%2C%22die%22%5D%7D" });
 	request.on("error", () => {});
+
 	await new Promise<void>((resolve) => {
 		request.on("response", (response) => {
 			response.on("error", () => {});
@@ -214,6 +221,7 @@ async function dockerEvents() {
 		});
 		request.flushHeaders();
 	});
+
 	const nth = async (kind: string, number: number): Promise<number> => {
 		for (;;) {
 			const found = seen.filter((event) => event.kind === kind)[number];
@@ -223,6 +231,7 @@ async function dockerEvents() {
 			});
 		}
 	};
+
 	return {
 		next: (kind: string) => nth(kind, seen.filter((event) => event.kind === kind).length),
 		last: (kind: string, count: number) => nth(kind, count - 1),

@@ -18,10 +18,12 @@ export async function worstLatencyDuring<Result>(
 ): Promise<{ readonly slowestMs: number; readonly elapsedMs: number; readonly result: Result }> {
 	const startMs = performance.now();
 	let isOver = false;
+
 	// Spawning a process blocks this one, so do it before the first probe.
 	const task = start().finally(() => {
 		isOver = true;
 	});
+
 	let slowestMs = 0;
 	const probing = (async () => {
 		while (!isOver) {
@@ -31,9 +33,11 @@ export async function worstLatencyDuring<Result>(
 			await new Promise((resolve) => setTimeout(resolve, 2));
 		}
 	})();
+
 	const result = await task;
 	const elapsedMs = performance.now() - startMs;
 	await probing;
+
 	return { slowestMs, elapsedMs, result };
 }
 

@@ -37,6 +37,7 @@ async function coldStart(): Promise<void> {
 	const dir = mkdtempSync(join(tmpdir(), "bench-start-"));
 	const bare = join(dir, "bare.mjs");
 	writeFileSync(bare, bareScript);
+
 	const agent = await startAgent("disco", host);
 	try {
 		await exchange(host, "PUT", "/v1/kv/x", "1");

@@ -13,14 +13,17 @@ const lengthBytes = 2;
 export async function tcpAnswersPerSecond(host: string, question: string, durationS: number): Promise<number> {
 	const frame = questionFrame(question);
 	let responses = 0;
+
 	const ask = async () => {
 		const socket = connect(8600, host);
 		await once(socket, "connect");
 		let received = Buffer.alloc(0);
 		let failure: Error | undefined;
+
 		socket.on("error", (error) => {
 			failure = error;
 		});
+
 		socket.on("data", (chunk) => {
 			received = received.length === 0 ? chunk : Buffer.concat([received, chunk]);
 			while (received.length >= lengthBytes && received.length >= lengthBytes + received.readUInt16BE(0)) {
@@ -32,6 +35,7 @@ export async function tcpAnswersPerSecond(host: string, question: string, durati
 				socket.write(frame);
 			}
 		});
+
 		for (let count = 0; count < outstanding; count++) socket.write(frame);
 		return () => {
 			if (failure !== undefined || socket.readyState !== "open")
@@ -39,10 +43,12 @@ export async function tcpAnswersPerSecond(host: string, question: string, durati
 			socket.destroy();
 		};
 	};
+
 	const ends = await Promise.all(Array.from({ length: connections }, ask));
 	await new Promise((resolve) => setTimeout(resolve, durationS * 1000));
 	const counted = responses;
 	for (const end of ends) end();
+
 	return counted / durationS;
 }
 

@@ -22,12 +22,14 @@ export async function startSource(kind: "consul" | "disco", host: string): Promi
 			? spawn(tool("consul"), [...options, ...limits], { stdio: "ignore" })
 			: spawn(process.execPath, [`${dist}/disco.js`, ...options, ...limits], { stdio: "ignore" });
 	const client = createClient({ address: `${host}:8500` });
+
 	await until(`${kind} on ${host}: a leader`, () =>
 		client.status.leader().then(
 			(leader) => leader !== "",
 			() => false,
 		),
 	);
+
 	return {
 		host,
 		client,

@@ -17,11 +17,11 @@ import { formatSpread, spread } from "./statistics.ts";
 import {
 	cpuMs,
 	dist,
-	stopProgram,
 	inParallel,
 	residentMb,
 	type SourceAgent,
 	startSource,
+	stopProgram,
 	tool,
 	until,
 } from "./template-agents.ts";
@@ -73,6 +73,7 @@ process.on("SIGUSR2", () => {
 	busyMs = 0;
 });`,
 	);
+
 	process.env["PROBE"] = join(dir, "report");
 	for (const [name, write] of Object.entries(largeFiles())) await holds(client, name, write, ["--import", probe]);
 }
@@ -114,11 +115,13 @@ async function holds(
 	rmSync(report, { force: true });
 	writeFileSync(config, write(out));
 	await client.kv.put("turn", "0");
+
 	const child = start(["-config", config], node);
 	const shows = (turn: number) =>
 		until(`turn ${turn}`, () => existsSync(out) && readFileSync(out, "utf8").startsWith(`${turn} line`));
 	await shows(0);
 	await new Promise((resolve) => setTimeout(resolve, 2_000));
+
 	for (let turn = 1; turn <= 8; turn++) {
 		child.kill("SIGUSR2");
 		await client.kv.put("turn", String(turn));
@@ -126,15 +129,18 @@ async function holds(
 		else await shows(turn);
 		await new Promise((resolve) => setTimeout(resolve, 300));
 	}
+
 	child.kill("SIGUSR2");
 	await until("the report", () => existsSync(report) && readFileSync(report, "utf8").split("\n").length > 9);
 	const held: number[] = [];
 	const busy: number[] = [];
+
 	for (const line of readFileSync(report, "utf8").trim().split("\n").slice(1)) {
 		const [wholeMs = 0, workMs = 0] = line.split(" ").map(Number);
 		held.push(wholeMs);
 		busy.push(workMs);
 	}
+
 	await stopProgram(child);
 	process.stdout.write(
 		`loop: ${name}: ${(statSync(out).size / 1e6).toFixed(1)} MB, longest hold of the event loop ${formatSpread(spread(held), " ms")}, of it at work ${formatSpread(spread(busy), " ms")}\n`,
@@ -145,6 +151,7 @@ async function files({ client }: SourceAgent): Promise<void> {
 	const count = 10_000;
 	const names = Array.from({ length: count }, (_, each) => `site-${each}`);
 	await client.kv.put("sites", JSON.stringify(names));
+
 	const config = join(dir, "files.hcl");
 	const source = join(dir, "site.ctmpl");
 	writeFileSync(source, 'server_name {{ . }}; # {{ key "turn" }}\n');
@@ -153,11 +160,13 @@ async function files({ client }: SourceAgent): Promise<void> {
 		`template { source = "${source}" destination = "${dir}/sites/{{ . }}.conf" for_each = "key \\"sites\\" | parseJSON" prune = true }`,
 	);
 	await client.kv.put("turn", "first");
+
 	const beganMs = performance.now();
 	const child = start(["-config", config]);
 	const written = () =>
 		(existsSync(`${dir}/sites`) ? readdirSync(`${dir}/sites`) : []).filter((name) => name.endsWith(".conf"));
 	await until("all files", () => written().length === count);
+
 	const firstMs = performance.now() - beganMs;
 	const cpuBefore = cpuMs(child);
 	const changeMs = performance.now();
@@ -179,11 +188,13 @@ async function once({ client }: SourceAgent): Promise<void> {
 		}),
 	);
 	await client.kv.put("turn", "1");
+
 	const programs = [
 		["consul-template", tool("consul-template"), []],
 		["disco-template", process.execPath, [`${dist}/disco-template.js`]],
 		["node alone", process.execPath, ["-e", "0", "--"]],
 	] as const;
+
 	for (const [what, text] of [
 		["one key", '{{ key "turn" }}'],
 		["200 services", "{{ range services }}{{ range service .Name }}{{ .ID }}\n{{ end }}{{ end }}"],

@@ -5,7 +5,7 @@
  *
  *     node --expose-gc --import tsx bench/timeline.bench.ts            BENCH_ROUNDS=9
  */
-import { encodeCommand, createStateMachine } from "../agent/fsm/index.ts";
+import { createStateMachine, encodeCommand } from "../agent/fsm/index.ts";
 import { StateStore, type WriteOrigin } from "../agent/state/index.ts";
 import { formatSpread, spread } from "./statistics.ts";
 
@@ -44,6 +44,7 @@ const checkWrite: Write = (number, origin) => {
 		...{ node, id: "", address: "10.0.0.1", datacenter: "dc1", taggedAddresses: null, meta: null },
 		...{ skipNodeUpdate: false, checks: [check] },
 	};
+
 	return encodeCommand({ kind: "register", registration, ...(origin === undefined ? {} : { origin }) });
 };
 
@@ -61,12 +62,15 @@ function measure(write: Write, isTimed: boolean): { readonly writeUs: number; re
 	const store = new StateStore({ wakeSlices: (slice) => void setImmediate(slice), hashSecret: String });
 	const machine = createStateMachine(store);
 	const before = process.cpuUsage();
+
 	commands.forEach((command, number) => {
 		machine.apply(number + 1, command);
 	});
+
 	const { user, system } = process.cpuUsage(before);
 	const memoryMb = (heapBytes() - beforeBytes) / 1e6;
 	if (store.counts().kv < 0) throw new Error("unreachable: keeps the state in use");
+
 	return { writeUs: (user + system) / writes, memoryMb };
 }
 

@@ -27,6 +27,7 @@ export async function wake(
 	const search = isStream ? "stream" : `index=${index}&wait=120s`;
 	const question = Buffer.from(`GET ${path}?${search} HTTP/1.1\r\nHost: ${host}:8500\r\n\r\n`);
 	const sockets: Socket[] = [];
+
 	try {
 		for (let at = 0; at < count; at += 250) {
 			const some = Array.from({ length: Math.min(250, count - at) }, () => connected(host));

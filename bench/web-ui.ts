@@ -37,6 +37,7 @@ async function register(service: number, status: "passing" | "critical"): Promis
 			Checks: [check],
 		}),
 	});
+
 	if (!response.ok) throw new Error(await response.text());
 }
 
@@ -115,10 +116,12 @@ async function longestFrameMs(page: Page): Promise<number> {
 		};
 		requestAnimationFrame(next);
 	}`);
+
 	for (let step = 0; step < 200; step++) {
 		await page.mouse.wheel(0, 300);
 		await sleep(16);
 	}
+
 	return Number(await page.evaluate("globalThis.longest"));
 }
 

@@ -183,7 +183,8 @@ export async function runCommandLine(args: readonly string[], io: CommandIo = pr
 	const entry = name !== undefined && Object.hasOwn(commands, name) ? commands[name] : undefined;
 	if (entry === undefined) {
 		if (name === undefined) io.stderr(await help());
-		else io.stderr(mistypedCommandError("disco", name, commands) ?? `Error: unknown command "${name}"\n\n${await help()}`);
+		else
+			io.stderr(mistypedCommandError("disco", name, commands) ?? `Error: unknown command "${name}"\n\n${await help()}`);
 		return exitCodeUnknown;
 	}
 

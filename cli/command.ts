@@ -148,7 +148,8 @@ export function commandGroup(about: string, commands: Readonly<Record<string, Co
 			}
 
 			if (name === undefined) io.stderr(help);
-			else io.stderr(mistypedCommandError(path, name, commands) ?? `Error: unknown command "${path} ${name}"\n\n${help}`);
+			else
+				io.stderr(mistypedCommandError(path, name, commands) ?? `Error: unknown command "${path} ${name}"\n\n${help}`);
 			return 1;
 		},
 	};

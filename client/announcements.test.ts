@@ -31,6 +31,7 @@ async function start(
 	};
 	const seen: string[] = [];
 	const bodies: string[] = [];
+
 	const server = createServer((request, response) => {
 		const { method, url, headers: sent } = request;
 		const at = seen.push(`${method} ${url} ${String(sent["x-disco-client"]).split(";")[0]}`) - 1;
@@ -38,12 +39,15 @@ async function start(
 		request.setEncoding("utf8").on("data", (piece: string) => (bodies[at] += piece));
 		request.on("end", () => response.writeHead(method === "PUT" ? status : 200, headers).end('"leader"'));
 	});
+
 	await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
 	const client: Client = createClient({ address: `127.0.0.1:${(server.address() as AddressInfo).port}`, tool });
+
 	opened.push(() => {
 		client.close();
 		server.close();
 	});
+
 	return { client, seen, bodies };
 }
 
@@ -84,6 +88,7 @@ it("leaves out details that the agent would refuse because of their size", async
 		Diff: "+ü".repeat(5_000),
 	};
 	const { client, seen, bodies } = await start({ "X-Disco-Announce": "true" }, 200, Array(30).fill(file));
+
 	await client.status.leader();
 	await eventually("an announcement", () => bodies[seen.indexOf(announced)]?.endsWith("}") === true);
 	const { Files: files } = JSON.parse(bodies[seen.indexOf(announced)] ?? "") as { Files: readonly ToolFile[] };

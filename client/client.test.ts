@@ -26,9 +26,11 @@ async function serve(listener: RequestListener, options: ClientOptions = {}) {
 			listener(request, response);
 		});
 	});
+
 	await listening(server);
 	const client = createClient({ address: `127.0.0.1:${(server.address() as AddressInfo).port}`, ...options });
 	open.push(client, { close: () => server.closeAllConnections() }, server);
+
 	return { client, seen, server };
 }
 
@@ -288,6 +290,7 @@ test("repeats a read if the kept connection was closed in the meantime, but not 
 		if (request.socket.bytesWritten > 0) request.socket.destroy();
 		else response.end("[]");
 	});
+
 	await client.catalog.nodes();
 	await client.catalog.nodes();
 	expect(requests).toBe(3);

@@ -2,7 +2,7 @@ import { DiscoError } from "../lib/errors.ts";
 import { parseBool } from "../lib/options/flags.ts";
 import type { ClientOptions, ClientTls } from "./options.ts";
 import { trustProfile } from "./profile.ts";
-import { validateToken, readTokenFile } from "./token.ts";
+import { readTokenFile, validateToken } from "./token.ts";
 
 /**
  * Reads the environment variables that Consul's programs use (`CONSUL_HTTP_ADDR`, `_TOKEN`, `_TOKEN_FILE`, `_AUTH`,

@@ -311,6 +311,7 @@ test("every endpoint of the agent has a typed method", () => {
 	const requests = [...cases, ...others].map(
 		([request]) => request.split(" ").slice(0, 2).join(" ").split("?")[0] ?? "",
 	);
+
 	const missing = operations.filter((name) => {
 		const [method = "", path = ""] = name.split(" ");
 		return !requests.some((request) => {
@@ -319,6 +320,7 @@ test("every endpoint of the agent has a typed method", () => {
 			return fits && (sent === method || sameAs(method) === sent);
 		});
 	});
+
 	expect(missing).toEqual([]);
 });
 

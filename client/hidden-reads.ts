@@ -60,13 +60,21 @@ export function refuseHiddenReads(
 	}
 
 	/** Returns the reason why an empty result cannot be trusted, or undefined if it can. */
-	async function findDenialReason(requirements: Requirements, history: ReadHistory, isFiltered: boolean, options: ReadOptions) {
+	async function findDenialReason(
+		requirements: Requirements,
+		history: ReadHistory,
+		isFiltered: boolean,
+		options: ReadOptions,
+	) {
 		// Agents report that they have filtered out entries, but only to callers that send a token.
 		const isComplete = hasToken && !isFiltered;
 		const { named, entries } = requirements;
 		const permissions: ReadPermission[] = named === undefined ? [] : [named];
 		if (entries !== undefined && !(isComplete && requirements.isIncidental)) {
-			permissions.push({ ...entries, names: history.seen === undefined ? entries.names : [...entries.names, history.seen] });
+			permissions.push({
+				...entries,
+				names: history.seen === undefined ? entries.names : [...entries.names, history.seen],
+			});
 		}
 
 		const missing = await missingPermissions(client, permissions, isComplete, options);
@@ -147,7 +155,13 @@ export function refuseHiddenReads(
 			...catalog,
 			service: checkedInstances("catalog", catalog.service, (value) => value[0]?.Node),
 			services: (options = {}) =>
-				checkedRead("services", { entries: permissionForAll("service") }, options, catalog.services, (value) => Object.keys(value)[0]),
+				checkedRead(
+					"services",
+					{ entries: permissionForAll("service") },
+					options,
+					catalog.services,
+					(value) => Object.keys(value)[0],
+				),
 			nodes: (options = {}) =>
 				checkedRead("nodes", { entries: permissionForAll("node") }, options, catalog.nodes, (value) => value[0]?.Node),
 			node: (name, options = {}) =>

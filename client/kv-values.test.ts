@@ -14,6 +14,7 @@ function store(text: string | undefined, others: string[] = []) {
 		value === undefined
 			? undefined
 			: ({ Key: "k", Flags: 3, ModifyIndex: index, Value: Buffer.from(value).toString("base64") } as KvPair);
+
 	const kv = {
 		get: async () => ({ value: pair(), index, knownLeader: true, lastContactMs: 0 }),
 		put: async (_: string, next: string, options?: KvPutOptions) => {
@@ -25,6 +26,7 @@ function store(text: string | undefined, others: string[] = []) {
 			return true;
 		},
 	} as unknown as KvClient;
+
 	return { kv: withValues(kv), puts, text: () => value };
 }
 

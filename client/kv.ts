@@ -1,7 +1,14 @@
 import type { KvPair, KvRevision } from "../lib/api/index.ts";
 import { DiscoError } from "../lib/errors.ts";
 import { parseWithFlags } from "./flags-json.ts";
-import { callOptions, type ReadOptions, type ReadResult, readOptional, readResponse, toReadResult } from "./http/read.ts";
+import {
+	callOptions,
+	type ReadOptions,
+	type ReadResult,
+	readOptional,
+	readResponse,
+	toReadResult,
+} from "./http/read.ts";
 import type { CallOptions, QueryValue, Requester } from "./http/request.ts";
 import { cleanKey, kvPath } from "./kv-path.ts";
 

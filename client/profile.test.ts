@@ -24,9 +24,11 @@ it("trusts the agents of the user's cluster by HTTPS, and does not send the toke
 		tokens.push(request.headers["x-consul-token"]);
 		response.end('"10.0.0.1:8300"');
 	});
+
 	server.listen(0, "127.0.0.1");
 	await once(server, "listening");
 	const address = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+
 	const ask = async (authorities: readonly string[]) => {
 		writeProfile(JSON.stringify({ address: "127.0.0.1:8500", token: "secret", authorities }));
 		const client = createClient(clientOptionsFromEnvironment({ ...env, CONSUL_HTTP_ADDR: address }));
@@ -36,10 +38,12 @@ it("trusts the agents of the user's cluster by HTTPS, and does not send the toke
 			client.close();
 		}
 	};
+
 	expect(await ask([cluster.cert])).toBe("10.0.0.1:8300");
 	await expect(ask([other.cert])).rejects.toThrow();
 	await expect(ask([])).rejects.toThrow();
 	expect(tokens).toEqual([undefined]);
+
 	server.close();
 });
 

@@ -55,17 +55,21 @@ test("a token file is read again when it changes, and the last token stays while
 	writeFileSync(file, token);
 	const current = followTokenFile(file);
 	expect(current()).toBe(token);
+
 	writeFileSync(`${file}.new`, "second");
 	renameSync(`${file}.new`, file);
 	expect(current()).toBe("second");
+
 	for (const broken of ["", "two\nlines"]) {
 		writeFileSync(file, broken);
 		expect(current()).toBe("second");
 	}
+
 	rmSync(file);
 	expect(current()).toBe("second");
 	writeFileSync(file, "third");
 	expect(current()).toBe("third");
+
 	rmSync(file);
 	expect(() => followTokenFile(file, "-token-file")).toThrow(`-token-file ${file} cannot be read`);
 });

@@ -12,6 +12,7 @@ type Step =
 function jumpingClock() {
 	let nowMs = 0;
 	const pauses: number[] = [];
+
 	const clock: Clock = {
 		nowMs: () => nowMs,
 		monotonicMs: () => nowMs,
@@ -30,6 +31,7 @@ function jumpingClock() {
 			};
 		},
 	};
+
 	return {
 		clock,
 		pauses,
@@ -45,6 +47,7 @@ async function follow(script: readonly Step[], options: Partial<WatchOptions> = 
 	const controller = new AbortController();
 	const asked: number[] = [];
 	const given: (string | number)[] = [];
+
 	const read = async ({ index }: WatchQuery): Promise<ReadResult<string>> => {
 		asked.push(index);
 		const step = script[asked.length - 1];
@@ -56,6 +59,7 @@ async function follow(script: readonly Step[], options: Partial<WatchOptions> = 
 		if ("error" in step) throw step.error;
 		return { value: step.value ?? "", index: step.index, knownLeader: true, lastContactMs: 0 };
 	};
+
 	let failure: unknown;
 	try {
 		for await (const response of watch(read, {
@@ -69,6 +73,7 @@ async function follow(script: readonly Step[], options: Partial<WatchOptions> = 
 	} catch (error) {
 		failure = error;
 	}
+
 	return { asked, given, pauses, failure };
 }
 
@@ -122,6 +127,7 @@ test("repeats failed reads with growing pauses, which start from the beginning a
 			},
 		},
 	);
+
 	expect(given).toEqual([3, 4]);
 	expect(asked).toEqual([0, 3, 0, 0, 0, 4, 0]);
 	expect(pauses).toEqual([75, 150, 187.5, 75]);

@@ -67,10 +67,12 @@ test("reads mappings, services, on-change and probes", () => {
 test("ready means a 2xx response or an open port, before the timeout and before the child exits", async () => {
 	let status = 500;
 	let asked = 0;
+
 	const server = createServer((_, response) => {
 		if (++asked > 2) status = 204;
 		response.writeHead(status).end();
 	});
+
 	await new Promise<void>((resolve) => void server.listen(0, "127.0.0.1", resolve));
 	const { port } = server.address() as AddressInfo;
 	const { signal } = new AbortController();
@@ -78,6 +80,7 @@ test("ready means a 2xx response or an open port, before the timeout and before 
 	expect(await waitUntilReady(parseReadyProbe(`http://:${port}/`), options)).toBe(true);
 	expect(asked).toBe(3);
 	expect(await waitUntilReady(parseReadyProbe(`tcp://:${port}`), options)).toBe(true);
+
 	await new Promise((resolve) => server.close(resolve));
 	expect(await waitUntilReady(parseReadyProbe(`tcp://:${port}`), { ...options, timeoutMs: 300 })).toBe(false);
 	const gone = { ...options, signal: AbortSignal.abort() };

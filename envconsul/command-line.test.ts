@@ -51,6 +51,7 @@ test("old names", () => {
 		"x",
 		"env",
 	);
+
 	expect(client).toMatchObject({ address: "a:1", token: "t", basicAuth: { username: "u", password: "p" } });
 	expect(command?.splayMs).toBe(2000);
 	expect(retry.firstMs).toBe(1000);

@@ -96,6 +96,7 @@ test("services: the last instance counts, and formats name the variables", () =>
 		source: parseServiceQuery("web", formats),
 		instances: [instance("web1"), instance("web2")],
 	});
+
 	expect(made([response({})])).toEqual({
 		"web/id": "web2",
 		"web/name": "web",

@@ -13,11 +13,13 @@ function captureEnvironment(variables: ReadonlyMap<string, Value>, args: readonl
 		env,
 	} = buildExecution(process.execPath, ["-e", script, ...args], variables, () => "/usr/bin/env");
 	const { stdout, status } = spawnSync(file, all, { env });
+
 	expect(status).toBe(0);
 	const entries = stdout
 		.toString("latin1")
 		.split("\0")
 		.filter((entry) => entry !== "" && !/^(?:PWD|OLDPWD|SHLVL|_)=/.test(entry));
+
 	return new Map(
 		entries.map((entry) => {
 			const bytes = Buffer.from(entry, "latin1");

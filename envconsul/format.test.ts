@@ -93,10 +93,12 @@ test("docker's --env-file reads back every value that is not refused", async () 
 	const values = [...nasty, ...fc.sample(text, { numRuns: 200, seed: 7 })];
 	const variables = writable(values, "docker");
 	expect(values.filter((value) => !value.includes("\n")).length).toBe(variables.size);
+
 	const file = join(dir, "docker.env");
 	writeFileSync(file, formatVariables(variables, "docker"));
 	// The real Docker CLI reads the file. This server records what it would send to an engine.
 	let sent: { Env: readonly string[] } | undefined;
+
 	const engine = createServer((request, response) => {
 		const chunks: Buffer[] = [];
 		request
@@ -109,8 +111,10 @@ test("docker's --env-file reads back every value that is not refused", async () 
 				response.end(created ? '{"Id":"0123456789ab","Warnings":[]}' : "OK");
 			});
 	});
+
 	const socket = join(dir, "engine.sock");
 	await new Promise<void>((resolve) => void engine.listen(socket, resolve));
+
 	try {
 		const env = { DOCKER_HOST: `unix://${socket}`, DOCKER_CONFIG: dir };
 		const result = await outcome("docker", ["create", "--env-file", file, "image"], { env });
@@ -118,6 +122,7 @@ test("docker's --env-file reads back every value that is not refused", async () 
 	} finally {
 		engine.close();
 	}
+
 	expect(sent?.Env).toEqual([...variables].map(([name, value]) => `${name}=${value}`));
 });
 

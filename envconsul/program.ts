@@ -54,7 +54,12 @@ async function runUntilExit(commandLine: CommandLine): Promise<number> {
 	});
 
 	const random = { next: Math.random };
-	const secrets = new ProcessSecrets(config.secrets, { clock: nodeClock, random, log: baseLogger, variables: process.env });
+	const secrets = new ProcessSecrets(config.secrets, {
+		clock: nodeClock,
+		random,
+		log: baseLogger,
+		variables: process.env,
+	});
 	const logger = secrets.log;
 
 	for (const warning of warnings) logger.warn(warning);

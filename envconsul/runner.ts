@@ -15,7 +15,7 @@ import { Outputs } from "./outputs.ts";
 import { Refusal } from "./refusal.ts";
 import { createRestarts, type Restarts, type RestartTurn } from "./restarts.ts";
 import { openSession, type Session } from "./session.ts";
-import { type WantedVariables, type ComputeWanted, createComputeWanted } from "./wanted.ts";
+import { type ComputeWanted, createComputeWanted, type WantedVariables } from "./wanted.ts";
 
 export interface RunnerOptions {
 	/** disco-env's own environment. */

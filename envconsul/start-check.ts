@@ -25,7 +25,10 @@ export function checkSize({ file, args, env }: Execution, variables: Variables):
 	// Values that are not UTF-8 are passed in one argument.
 	const binary = [...variables].filter(([, value]) => typeof value !== "string");
 	if (binary.length > 0 && args.some((argument) => Buffer.byteLength(argument) >= stringBytesMax)) {
-		throw unusableError(largestVariableName(binary), "is not UTF-8 text, and such values are limited to about 30 KB in total");
+		throw unusableError(
+			largestVariableName(binary),
+			"is not UTF-8 text, and such values are limited to about 30 KB in total",
+		);
 	}
 
 	const entries = Object.entries(env).map(([name, value]) => `${name}=${value}`);

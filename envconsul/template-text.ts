@@ -65,7 +65,8 @@ function parseSteps(expression: string): Part[][] {
 function partValue(part: Part, expression: string, scope: TemplateScope): string {
 	if (part.name === undefined) return part.text ?? "";
 	const found = lookup(part.name, expression, scope);
-	if (typeof found === "function") throw templateError(expression, `${part.name} is a function; put it first, or after |`);
+	if (typeof found === "function")
+		throw templateError(expression, `${part.name} is a function; put it first, or after |`);
 	return found;
 }
 

@@ -3,7 +3,7 @@ import type { Logger } from "../lib/log/index.ts";
 import { childEnvironment } from "../lib/process/environment.ts";
 import { readCache } from "./cache.ts";
 import type { Config } from "./config.ts";
-import { environmentFrom, type Variables, responsesVersion } from "./environment.ts";
+import { environmentFrom, responsesVersion, type Variables } from "./environment.ts";
 import type { Session } from "./session.ts";
 import type { Source } from "./source.ts";
 

@@ -19,7 +19,9 @@ interface Options {
 
 /** Watches the sources that are in Vault. */
 export function watchSecrets(options: Options): SourceWatcher {
-	const stops = options.config.sources.flatMap((source) => (source.kind === "secret" ? watchSecret(source, options) : []));
+	const stops = options.config.sources.flatMap((source) =>
+		source.kind === "secret" ? watchSecret(source, options) : [],
+	);
 	return {
 		close() {
 			for (const stop of stops) stop.abort("closed");
@@ -27,7 +29,10 @@ export function watchSecrets(options: Options): SourceWatcher {
 	};
 }
 
-function watchSecret(source: SecretSource, { config, secrets, onResponse, onTrouble, onFailure }: Options): AbortController {
+function watchSecret(
+	source: SecretSource,
+	{ config, secrets, onResponse, onTrouble, onFailure }: Options,
+): AbortController {
 	const stop = new AbortController();
 	let last: Secret | null | undefined;
 	let changes = 0;

@@ -2,7 +2,10 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 
-/** Checks the pages of the examples: each folder has one that fits on a screen, the index lists it, and a test runs each script. */
+/**
+ * Checks the pages of the examples: each folder has one that fits on a screen, the index lists it, and a test runs each
+ * script.
+ */
 const dirs = readdirSync("examples", { withFileTypes: true })
 	.filter((entry) => entry.isDirectory())
 	.map(({ name }) => name);

@@ -1,9 +1,9 @@
 import { nodeClock } from "../lib/node/index.ts";
 import {
 	agentAddress,
-	isAgentListening,
 	childProgram,
 	type Environment,
+	isAgentListening,
 	lookUpUser,
 	waitingForDocker,
 	waitingForPorts,

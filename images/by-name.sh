@@ -1,5 +1,6 @@
 #!/bin/sh
-# Runs disco-template in the images disco-haproxy and disco-all, with their variables and the user's files in /etc/disco.
+# Runs disco-template in the images disco-haproxy and disco-all, with their variables and the user's files in
+# /etc/disco.
 set -eu
 [ "${1:-}" = balancer ] || exec node /opt/disco/disco-template.js "$@"
 # The template of a user opens its own socket here, and HAProxy cannot replace the link to that of the built-in one.

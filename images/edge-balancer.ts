@@ -11,10 +11,10 @@ import {
 	type ToBalancer,
 } from "../lib/process/edge-start.ts";
 import { signalGroup } from "../lib/process/group.ts";
-import { waitForExit, type Environment, lowMemoryNodeFlags, startChild, waitingForPorts } from "./child.ts";
+import { type Environment, lowMemoryNodeFlags, startChild, waitForExit, waitingForPorts } from "./child.ts";
 import type { ContainerFeed } from "./container-feed.ts";
 import { clusterFile } from "./edge-agent.ts";
-import { isQuiet, formatRoutesLog } from "./edge-log.ts";
+import { formatRoutesLog, isQuiet } from "./edge-log.ts";
 import type { Fence } from "./haproxy/fence.ts";
 import type { HaproxyProcesses } from "./haproxy/processes.ts";
 import { handoverReason, type Program } from "./supervisor.ts";

@@ -3,7 +3,7 @@ import { DiscoError } from "../lib/errors.ts";
 import { silentLogger } from "../lib/log/index.ts";
 import { dockerAddress } from "../registrator/docker/address.ts";
 import { connectDocker } from "../registrator/docker/events.ts";
-import { type ChildOptions, waitForExit, startChild, lookUpUser } from "./child.ts";
+import { type ChildOptions, lookUpUser, startChild, waitForExit } from "./child.ts";
 import { hasIdentity } from "./edge-agent.ts";
 import { balancerCommand, balancerDir } from "./edge-balancer.ts";
 import type { EdgeSettings } from "./edge-settings.ts";

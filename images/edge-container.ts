@@ -6,7 +6,7 @@ import { nodeClock } from "../lib/node/index.ts";
 import { type EdgeStart, handedChecksFile } from "../lib/process/edge-start.ts";
 import { tryFlock } from "../lib/process/flock.ts";
 import { version } from "../lib/version.ts";
-import { accepts, isAgentListening, type Environment } from "./child.ts";
+import { accepts, type Environment, isAgentListening } from "./child.ts";
 import { edgePrograms } from "./edge.ts";
 import { agentDir } from "./edge-agent.ts";
 import { checkEdge } from "./edge-check.ts";
@@ -16,7 +16,7 @@ import { type Turn, Turns } from "./handover/turns.ts";
 import { Fence } from "./haproxy/fence.ts";
 import { HaproxyProcesses, haproxySocket } from "./haproxy/processes.ts";
 import { nodeHaproxySystem } from "./haproxy/system.ts";
-import { probeAgent, exitedProgramsProbe, probeHaproxy, serveHealth } from "./health.ts";
+import { exitedProgramsProbe, probeAgent, probeHaproxy, serveHealth } from "./health.ts";
 import { handoverReason, type Probe, supervise, waitFor } from "./supervisor.ts";
 
 const dir = "/data/handover";

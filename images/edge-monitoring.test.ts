@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { serveMetricsOnSocket, readMetrics } from "../lib/metrics/socket.ts";
+import { readMetrics, serveMetricsOnSocket } from "../lib/metrics/socket.ts";
 import { edgeMonitoring } from "./edge-monitoring.ts";
 
 it.each([

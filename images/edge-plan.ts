@@ -39,7 +39,9 @@ export function edgePlan(
 	const words = args.slice(args[0] === "disco" ? 1 : 0).filter((word, at) => at > 0 || word !== "cluster");
 	const [first = "-"] = words;
 	if (first !== "init" && first !== "join" && !first.startsWith("-")) {
-		throw usageError(first.startsWith("disco-join-") ? "put join before the token" : `"${first}" is neither init nor join`);
+		throw usageError(
+			first.startsWith("disco-join-") ? "put join before the token" : `"${first}" is neither init nor join`,
+		);
 	}
 
 	const command = first === "init" || first === "join" ? first : undefined;

@@ -3,7 +3,7 @@ import { localContainersFile } from "../lib/catalog/container-instances.ts";
 import { nodeClock } from "../lib/node/index.ts";
 import { type EdgeStart, edgeStartVariable } from "../lib/process/edge-start.ts";
 import type { SelfRestart } from "../registrator/outage/index.ts";
-import { isAgentListening, childProgram, lowMemoryNodeFlags, lookUpUser } from "./child.ts";
+import { childProgram, isAgentListening, lookUpUser, lowMemoryNodeFlags } from "./child.ts";
 import { ContainerFeed } from "./container-feed.ts";
 import { containersFileWriter } from "./containers-file.ts";
 import { agentDir, hasIdentity, hasLeader, nodeName, ownAddress } from "./edge-agent.ts";

@@ -21,11 +21,13 @@ test("starts a tool when it is ready and again when it fails, and stops the agen
 	const programs = { agent: program("agent", 0), tools: [whenReady(program("tool", 2), async () => isReady, clock)] };
 	const failures = new Map<string, string>();
 	const ended = supervise(programs, { clock, log: (line) => lines.push(line), stop: stop.signal, failures });
+
 	await clock.advanceAsync(500);
 	expect(lines).toEqual(["agent runs"]);
 	isReady = true;
 	await clock.advanceAsync(5_000);
 	expect([lines.at(-1), ...failures]).toEqual(["tool runs", ["tool", "broken"]]);
+
 	await clock.advanceAsync(2_000);
 	expect([...failures]).toEqual([]);
 	stop.abort();

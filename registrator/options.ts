@@ -2,7 +2,12 @@ import { DiscoError } from "../lib/errors.ts";
 import { type LogFormat, type LogLevel, logLevels, parseLogFormat, parseLogLevel } from "../lib/log/index.ts";
 import { tryParseListenAddress } from "../lib/net/listen-address.ts";
 import { type FlagSpecs, flagsHelp, parseFlags } from "../lib/options/flags.ts";
-import { type LabelDialect, parseDialects, type TraefikSettings, parseTraefikSettings } from "./mapping/labels/index.ts";
+import {
+	type LabelDialect,
+	parseDialects,
+	parseTraefikSettings,
+	type TraefikSettings,
+} from "./mapping/labels/index.ts";
 import { type MetadataSpelling, metadataSpelling } from "./mapping/metadata.ts";
 import { type ContainerPattern, parsePattern } from "./mapping/selection.ts";
 import { parseSource, type SourceOption } from "./sources/source-option.ts";

@@ -8,7 +8,7 @@ import { version } from "../lib/version.ts";
 import { createDryRunBackend } from "./backends/dry-run.ts";
 import { openBackend } from "./backends/open.ts";
 import { isOff } from "./mapping/metadata.ts";
-import { type ForcedTags, createServiceSource } from "./mapping/service-source.ts";
+import { createServiceSource, type ForcedTags } from "./mapping/service-source.ts";
 import { helpText, type Options, parseCommandLine, unusedOptions } from "./options.ts";
 import { protectFromOutages, type SelfRestart } from "./outage/index.ts";
 import type { Overview } from "./reconcile/types.ts";
@@ -32,14 +32,15 @@ type Environment = Readonly<Record<string, string | undefined>>;
 const reconcileMs = 10_000;
 
 /**
- * The exit status of `printDifferences` when there are differences. It is distinct from those of a failure (1) and a usage error
- * (2).
+ * The exit status of `printDifferences` when there are differences. It is distinct from those of a failure (1) and a
+ * usage error (2).
  */
 const differencesExitStatus = 3;
 
 /**
  * Runs the program and resolves with its exit status: 0 after a signal, 1 after a fatal error, and 2 for a usage error.
- * `-once` also exits with 1 if something could not be corrected, and `printDifferences` exits with 3 if there are differences.
+ * `-once` also exits with 1 if something could not be corrected, and `printDifferences` exits with 3 if there are
+ * differences.
  */
 export async function main(
 	args: readonly string[],

@@ -5,7 +5,7 @@ import { dockerAddress, parseNamedDockerAddresses } from "./docker/address.ts";
 import type { Docker } from "./docker/docker.ts";
 import { connectDocker } from "./docker/events.ts";
 import { findHostAddressWarning } from "./docker/host-address-warning.ts";
-import { resolveHostAddress, detectThisHost } from "./docker/this-host.ts";
+import { detectThisHost, resolveHostAddress } from "./docker/this-host.ts";
 import type { Options } from "./options.ts";
 import type { SourceOption } from "./sources/source-option.ts";
 

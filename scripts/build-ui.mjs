@@ -1,4 +1,5 @@
-// Builds dist/ui/: the pages of agent/ui with hashes in the names of their files, and each file compressed with gzip and Brotli next to it.
+// Builds dist/ui/: the pages of agent/ui with hashes in the names of their files, and each file compressed with gzip
+// and Brotli next to it.
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
 import { brotliCompressSync, constants, gzipSync } from "node:zlib";
@@ -7,8 +8,8 @@ import { build } from "esbuild";
 const folder = "dist/ui";
 
 /**
- * Replaces CodeMirror's packages for parsers by what they return for a text without a language. The editor has its own colours and never
- * loads a parser, and these packages are a twelfth of the whole UI.
+ * Replaces CodeMirror's packages for parsers by what they return for a text without a language. The editor has its own
+ * colours and never loads a parser, and these packages are a twelfth of the whole UI.
  */
 const withoutParsers = {
 	name: "without-parsers",
@@ -40,6 +41,7 @@ export async function buildUi() {
 	if (!existsSync("node_modules/preact")) {
 		throw new Error("the packages of the web UI are not installed; run npm install");
 	}
+
 	const { outputFiles } = await build({
 		entryPoints: ["agent/ui/main.tsx", "agent/ui/style/index.css"],
 		outdir: `${folder}/assets`,
@@ -56,8 +58,10 @@ export async function buildUi() {
 		tsconfig: "agent/ui/tsconfig.json",
 		logLevel: "warning",
 	});
+
 	mkdirSync(`${folder}/assets`, { recursive: true });
 	const written = new Set();
+
 	for (const { path, contents } of outputFiles) {
 		const name = basename(path);
 		const compressed = gzipSync(contents, { level: constants.Z_BEST_COMPRESSION });
@@ -67,11 +71,13 @@ export async function buildUi() {
 		writeFileSync(`${folder}/assets/${name}.br`, smallest);
 		written.add(name).add(`${name}.gz`).add(`${name}.br`);
 	}
+
 	const find = (pattern) => `{{assets}}${[...written].find((name) => pattern.test(name))}`;
 	const page = readFileSync("agent/ui/index.html", "utf8")
 		.replace("{{style}}", find(/^index-.*\.css$/))
 		.replace("{{script}}", find(/^main-.*\.js$/));
 	writeFileSync(`${folder}/index.html`, page);
+
 	// An agent reads all files when its UI is opened for the first time, so it does not miss the old ones.
 	for (const name of readdirSync(`${folder}/assets`)) if (!written.has(name)) rmSync(`${folder}/assets/${name}`);
 }

@@ -1,7 +1,8 @@
-// Builds dist/: one bundled file for each program (esbuild), the web UI, and the typed client with its declarations (tsc). Arguments
-// choose programs by name, `ui` or `compiled`.
-// dist/NAME.js runs the parts dist/NAME.*.js. Some are loaded when they are first used, so that `disco kv get` does not read the agent (three
-// megabytes), and the registrator needs 45 MB instead of 57. `compiled` also stores compiled functions, as a build without arguments does.
+// Builds dist/: one bundled file for each program (esbuild), the web UI, and the typed client with its declarations
+// (tsc). Arguments choose programs by name, `ui` or `compiled`.
+// dist/NAME.js runs the parts dist/NAME.*.js. Some are loaded when they are first used, so that `disco kv get` does not
+// read the agent (three megabytes), and the registrator needs 45 MB instead of 57. `compiled` also stores compiled
+// functions, as a build without arguments does.
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
@@ -38,7 +39,9 @@ const divided = new Set(["disco", "disco-registrator", "disco-template", "disco-
 /** How long parts of earlier builds are kept, because a running program may still import one. */
 const partsKeptMs = 3_600_000;
 
-/** Leaves out the parts of dockerode for building images and for SSH. They need 26 MB of memory, and we never use them. */
+/**
+ * Leaves out the parts of dockerode for building images and for SSH. They need 26 MB of memory, and we never use them.
+ */
 const dockerodeExtras = {
 	name: "dockerode-extras",
 	setup(bundle) {
@@ -51,8 +54,8 @@ const dockerodeExtras = {
 };
 
 /**
- * Leaves out the parts of Fastify for schemas, logs and simulated requests. The agent does not use them, and would spend a third of its start
- * on reading them.
+ * Leaves out the parts of Fastify for schemas, logs and simulated requests. The agent does not use them, and would
+ * spend a third of its start on reading them.
  */
 const fastifyExtras = {
 	name: "fastify-extras",
@@ -113,8 +116,8 @@ if (only.length === 0 || only.includes("ui")) await buildUi();
 if (process.stderr.isTTY) console.error(`built dist/ in ${Date.now() - started} ms`);
 
 /**
- * Writes the program that stores compiled functions, and runs it for the programs that were built. Images run it again with their own version of
- * Node.
+ * Writes the program that stores compiled functions, and runs it for the programs that were built. Images run it again
+ * with their own version of Node.
  */
 async function storeCompiled() {
 	const { outputFiles } = await build({ ...small, entryPoints: ["lib/start/compile.ts"], outfile: "disco.compile.js" });
@@ -145,6 +148,7 @@ async function buildProgram(name, entry) {
 		outputFiles.map(async ({ path, text }) => ({ file: basename(path), code: await asPart(text) })),
 	);
 	const main = parts.find(({ file }) => file === `${name}.js`);
+
 	main.file = `${name}.main-${hash(main.code)}.js`;
 	const start = await starter(main.file);
 	return [...parts.map(({ file, code }) => write(file, code)), write(`${name}.js`, start, 0o755)];
@@ -165,7 +169,8 @@ async function buildThreads(name) {
 }
 
 /**
- * Converts an ES module to a script with a function, because only scripts can be loaded with compiled functions. lib/start/parts.ts runs it.
+ * Converts an ES module to a script with a function, because only scripts can be loaded with compiled functions.
+ * lib/start/parts.ts runs it.
  */
 async function asPart(code) {
 	// A CommonJS package that is a part of its own has only a default export, which esbuild converts.
@@ -184,12 +189,14 @@ async function asPart(code) {
 		lineLimit: 160,
 	});
 	const body = withLazyModules(converted.replace(/^#!.*\n/, ""));
+
 	return `(function (exports, require, module, __filename, __dirname, __importMetaUrl) {"use strict";${body}\n${end}})`;
 }
 
 /**
- * Returns the object `__partExports`, which replaces the export statement of a bundled module. esbuild would put two getters in front of each
- * export, through which every call from another part would go. Only variables keep a getter, because they may change.
+ * Returns the object `__partExports`, which replaces the export statement of a bundled module. esbuild would put two
+ * getters in front of each export, through which every call from another part would go. Only variables keep a getter,
+ * because they may change.
  */
 function exportsObject(statement, code) {
 	const list = statement.slice(statement.indexOf("{"));

@@ -1,5 +1,6 @@
 /**
- * Writes the list of calls in docs/reference/client.md from what `disco/client` exports. Their parameters and comments are in the package's types.
+ * Writes the list of calls in docs/reference/client.md from what `disco/client` exports. Their parameters and comments
+ * are in the package's types.
  *
  *   node --import tsx scripts/client-document.ts           writes it
  *   node --import tsx scripts/client-document.ts --check   fails if the document is not up to date (npm run lint)
@@ -33,12 +34,14 @@ function reference(): string {
 	const exported = module === undefined ? [] : checker.getExportsOfModule(module);
 	const alias = exported.find(({ name }) => name === "Client");
 	if (alias === undefined) throw new Error("client/index.ts does not export Client");
+
 	const client = checker.getDeclaredTypeOfSymbol(checker.getAliasedSymbol(alias));
 	const families = client.getProperties().flatMap((symbol) => {
 		const type = checker.getTypeOfSymbol(symbol);
 		const isFamily = type.isIntersection() || type.isClassOrInterface();
 		return isFamily ? [`| \`client.${symbol.name}\` | ${methodsOf(type)} |`] : [];
 	});
+
 	const functions = exported.filter((symbol) => checker.getAliasedSymbol(symbol).flags & ts.SymbolFlags.Function);
 	return [
 		"| object | calls |",

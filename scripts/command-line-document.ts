@@ -2,7 +2,8 @@
  * Writes docs/reference/command-line.md from the help texts of the four programs.
  *
  *   node --import ./test/support/load-typescript.mjs scripts/command-line-document.ts           writes it
- *   node --import ./test/support/load-typescript.mjs scripts/command-line-document.ts --check   fails if the document is not up to date (npm run lint)
+ *   node --import ./test/support/load-typescript.mjs scripts/command-line-document.ts --check fails if the document is
+ *   not up to date (npm run lint)
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { runCommandLine } from "../cli/command-line.ts";
@@ -81,13 +82,16 @@ function paragraph(text: string): string {
 			"text",
 			lines.map((line) => line.slice("Usage: ".length)),
 		);
+
 	if (text.startsWith("Options for the connection"))
 		return "It has the [options for the connection](#options-for-the-connection).";
 	if (/^(?:Options:\n)? {2}-/.test(text)) return `Options:\n\n${optionList(text)}`;
+
 	const [first = "", ...rest] = lines;
 	const unindented = (some: readonly string[]) => some.map((line) => line.slice(2));
 	if (/^\S.*:\n {2}/.test(text)) return `${first}\n\n${block("text", unindented(rest))}`;
 	if (/^ {2}[^A-Z]/.test(text) || /^ {2}[A-Z_]+=/.test(text)) return block("bash", unindented(lines));
+
 	return prose(lines.map((line) => line.trim()).join(" "));
 }
 
@@ -107,6 +111,7 @@ async function discoSections(words: readonly string[]): Promise<string[]> {
 	const heading = `${words.length === 1 ? "###" : "####"} ${title}`;
 	const own = section(heading, help.replaceAll(commandLine, "").replace(/:(?=\n\n\n)/, "."));
 	const below = await Promise.all(subcommands.map(([name]) => discoSections([...words, name])));
+
 	return [
 		subcommands.length === 0 ? own : `${own}\n\nSubcommands:\n\n${commandList(title, subcommands)}`,
 		...below.flat(),

@@ -1,12 +1,14 @@
 #!/usr/bin/env bash
-# A private Docker engine in its own network namespace, for tests. It uses no image registry and no port of this machine.
+# A private Docker engine in its own network namespace, for tests. It uses no image registry and no port of this
+# machine.
 #
 #   scripts/docker-engine.sh start FOLDER [INDEX]   starts it; FOLDER/env then sets DISCO_NETNS and the variables of its clients
 #   scripts/docker-engine.sh run FOLDER COMMAND...  runs COMMAND in its network namespace with these variables
 #   scripts/docker-engine.sh restart FOLDER         restarts the daemon with live-restore, so that its containers continue
 #   scripts/docker-engine.sh stop FOLDER            stops it and removes the namespace and FOLDER
 #
-# INDEX (0-63, default 0) numbers bridges and namespaces, so that several engines can run. Needs root, dockerd, iproute2.
+# INDEX (0-63, default 0) numbers bridges and namespaces, so that several engines can run. Needs root, dockerd,
+# iproute2.
 # DISCO_DOCKER chooses the engine (CONTRIBUTING.md): newest (the default), 29 or old.
 set -euo pipefail
 
@@ -40,7 +42,8 @@ start() {
 	start_daemon "$folder" || { stop "$folder" && exit 1; }
 }
 
-# The old engine gets the installed client, Compose 2.40 and the legacy builder. The others get current clients and BuildKit.
+# The old engine gets the installed client, Compose 2.40 and the legacy builder. The others get current clients and
+# BuildKit.
 write_env() {
 	local folder=$1 namespace=$2 index=$3 version=$4
 	local clients=$tools/compose-newest plugins=(docker-compose docker-buildx) buildkit=1 plugin

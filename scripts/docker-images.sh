@@ -6,7 +6,8 @@
 #   busybox:static          for the applications and clients of tests
 #
 # With `--run-only`, it leaves out what only a build of our images needs: npm, its cache and HAProxy.
-# Uses DOCKER_HOST, and does not change images that exist. Needs the files that `npm run tools` prepares with scripts/docker-roots.sh.
+# Uses DOCKER_HOST, and does not change images that exist. Needs the files that `npm run tools` prepares with
+# scripts/docker-roots.sh.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -24,7 +25,8 @@ missing() { ! docker image inspect "$1" >/dev/null 2>&1; }
 import() {
 	local tag=$1
 	shift
-	# containerd's image store compresses a plain archive, which takes three times as long as the import. Level 0 only wraps it.
+	# containerd's image store compresses a plain archive, which takes three times as long as the import. Level 0 only
+	# wraps it.
 	node -e 'process.stdin.pipe(zlib.createGzip({ level: 0, chunkSize: 1 << 20 })).pipe(process.stdout)' |
 		docker import -c 'ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin' "$@" - "$tag" >/dev/null
 	echo "made $tag"
@@ -42,7 +44,8 @@ add_npm() {
 	printf 'offline=true\nupdate-notifier=false\nregistry=%s\n' "$(npm config get registry)" >"$root/root/.npmrc"
 }
 
-# Prints the archive of the image with npm. It is kept until one of its inputs changes, because filling npm's cache takes longer than the import.
+# Prints the archive of the image with npm. It is kept until one of its inputs changes, because filling npm's cache
+# takes longer than the import.
 node_with_npm() {
 	local checksum archive
 	checksum=$({ cat package-lock.json scripts/docker-{images.sh,npm-cache.mjs} && npm config get registry npm-version; } | sha256sum)

@@ -1,5 +1,6 @@
-// Copies the packages of package-lock.json from this machine's npm cache into another cache: `docker-npm-cache.mjs NPM_FOLDER CACHE`.
-// docker-images.sh puts it into the base image, so that `npm ci` in the Dockerfile needs no registry.
+// Copies the packages of package-lock.json from this machine's npm cache into another cache:
+// `docker-npm-cache.mjs NPM_FOLDER CACHE`. docker-images.sh puts it into the base image, so that `npm ci` in the
+// Dockerfile needs no registry.
 import { execFileSync } from "node:child_process";
 import { copyFileSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -17,7 +18,10 @@ const locked = Object.entries(JSON.parse(readFileSync("package-lock.json", "utf8
 	.filter(([path]) => path !== "")
 	.map(([path, entry]) => ({ name: path.split("node_modules/").at(-1), ...entry }));
 const listKey = (name) => `make-fetch-happen:request-cache:${registry}${name.replace("/", "%2f")}`;
-/** npm asks for a list of versions in one of these formats, and the cache has only the one that any npm command used last. */
+/**
+ * npm asks for a list of versions in one of these formats, and the cache has only the one that any npm command used
+ * last.
+ */
 const listFormats = ["application/vnd.npm.install-v1+json; q=1.0, application/json; q=0.8, */*", "application/json"];
 
 let entries = await cacache.ls(source);
@@ -55,7 +59,10 @@ function download() {
 	}
 }
 
-/** Returns a package's list of versions with only the locked ones, because the complete lists are larger than the packages. */
+/**
+ * Returns a package's list of versions with only the locked ones, because the complete lists are larger than the
+ * packages.
+ */
 function lockedVersions(name, path) {
 	const { versions } = JSON.parse(readFileSync(path, "utf8"));
 	const kept = locked.filter((each) => each.name === name).map(({ version }) => [version, versions[version]]);

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Prepares the files of the base images in DISCO_TOOLS/images, from which scripts/docker-images.sh imports them. `npm run tools` runs it once.
+# Prepares the files of the base images in DISCO_TOOLS/images, from which scripts/docker-images.sh imports them. `npm
+# run tools` runs it once.
 #
 #   node      a clean Debian 13 with the Node that we ship. Like the public image, it has no CA certificates
 #   haproxy   a clean Debian 13 with HAProxy 3.2 on glibc's allocator, CA certificates and socat
@@ -43,7 +44,8 @@ add_haproxy() {
 	chroot "$root" /usr/local/sbin/haproxy -v
 }
 
-# Removes the package manager, Perl and data that none of our programs reads, because every engine of the tests loads the images.
+# Removes the package manager, Perl and data that none of our programs reads, because every engine of the tests loads
+# the images.
 trim() (
 	cd "$1"
 	rm -rf dev/* var/{cache,log}/* var/lib/{apt,dpkg} usr/lib/{apt,dpkg,systemd} usr/bin/{apt*,deb*,dpkg*,perl*,sqv}

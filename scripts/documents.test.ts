@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 import { expect, it } from "vitest";
-import { readBlocks, findPageCommand } from "../test/documents/pages.ts";
+import { findPageCommand, readBlocks } from "../test/documents/pages.ts";
 import { projectFiles } from "./test/suites.ts";
 
 // Documents become outdated unless a test connects them with the code: every path and anchor in them must exist.
@@ -64,6 +64,7 @@ it("comments refer only to documents in the repository", () => {
 	const sources = files.filter(
 		(path) => /\.(ts|mts|js|mjs|sh|hcl|ya?ml|ctmpl)$|Dockerfile$/.test(path) && !isPackaged(path),
 	);
+
 	const dead = sources.flatMap((path) =>
 		readFileSync(path, "utf8")
 			.split("\n")
@@ -76,5 +77,6 @@ it("comments refer only to documents in the repository", () => {
 				return [...missing, ...numbered].map((name) => `${path}:${at + 1} names ${name}`);
 			}),
 	);
+
 	expect(dead).toEqual([]);
 });

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Searches for faults with new seeds and many rounds: npm run explore [-- STEP...]. It takes hours, and no release waits for it.
+# Searches for faults with new seeds and many rounds: npm run explore [-- STEP...]. It takes hours, and no release waits
+# for it.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=scripts/steps.sh
@@ -31,7 +32,8 @@ step_simulations() { suite quick agent/sim/ && suite check agent/sim/; }
 # Runs real agents under load and faults, with containers in a real Docker engine.
 step_soak() { bash scripts/soak.sh 30m --docker; }
 
-# Runs the unit tests with other random cases. The simulations in agent/sim have seeds of their own, which would be the same again.
+# Runs the unit tests with other random cases. The simulations in agent/sim have seeds of their own, which would be the
+# same again.
 step_properties() {
 	local round seed rounds=${ROUNDS:-4}
 	for round in $(seq "$rounds"); do
@@ -44,8 +46,9 @@ step_properties() {
 # Looks for inputs that break a parser, with other random inputs each time.
 step_fuzz() { npm run --silent fuzz -- 60s --seed "$(date +%s)"; }
 
-# Simulates 10,000 members in a separate process with a large heap, and repeats the first seconds. The steps that kill members
-# have only 2,000, because 100 killed members of 10,000 cause a million suspicions, which take more than 15 minutes.
+# Simulates 10,000 members in a separate process with a large heap, and repeats the first seconds. The steps that kill
+# members have only 2,000, because 100 killed members of 10,000 cause a million suspicions, which take more than 15
+# minutes.
 step_gossip() {
 	local first again
 	npm run --silent sim -- large --nodes 10000 --steps event,leave,join &&

@@ -126,7 +126,8 @@ describe.each(programs)("the keys of $name", (program) => {
 	const described = [...entries.flatMap(({ names }) => names), ...listed];
 
 	it("each have one entry, and there are no others", () => {
-		// An entry can describe a whole block, such as one with the keys of another block. Once it names one key, it must name all.
+		// An entry can describe a whole block, such as one with the keys of another block. Once it names one key, it must
+		// name all.
 		const below = (block: string): string[] =>
 			keysOf(program, block).flatMap((key) =>
 				described.some((name) => name.startsWith(`${key}.`))

@@ -1,11 +1,11 @@
-// Makes the package that `npm pack` and an installation from a git URL deliver: built programs, and a package.json without dependencies,
-// because the programs are bundled.
+// Makes the package that `npm pack` and an installation from a git URL deliver: built programs, and a package.json
+// without dependencies, because the programs are bundled.
 //
 //   pack.mjs prepare   npm runs it after `npm ci` in a checkout (nothing to do) and before it packs a folder
 //   pack.mjs restore   puts the checkout's own package.json back after packing
 //
-// `bundleDependencies` in package.json keeps npm from fetching the dependencies when it installs from a git URL, because npm reads
-// the list of dependencies before it runs `prepare`.
+// `bundleDependencies` in package.json keeps npm from fetching the dependencies when it installs from a git URL,
+// because npm reads the list of dependencies before it runs `prepare`.
 import { execFileSync } from "node:child_process";
 import {
 	existsSync,
@@ -31,8 +31,9 @@ function restore() {
 }
 
 /**
- * Replaces a dead link by an empty folder, which npm fills afterwards. `npm install -g URL` also installs the build tools of its
- * temporary clone with `-g`. That creates a link to the clone in the place of the package, and the clone is then removed.
+ * Replaces a dead link by an empty folder, which npm fills afterwards. `npm install -g URL` also installs the build
+ * tools of its temporary clone with `-g`. That creates a link to the clone in the place of the package, and the clone
+ * is then removed.
  */
 function replaceLinkToClone() {
 	const { npm_config_global: global, npm_config_prefix: prefix } = process.env;
@@ -46,7 +47,8 @@ function replaceLinkToClone() {
 }
 
 function installBuildTools() {
-	// Tests set this variable to the `node_modules` of their checkout, because installing takes longer than everything else here.
+	// Tests set this variable to the `node_modules` of their checkout, because installing takes longer than everything
+	// else here.
 	const installed = process.env.DISCO_BUILD_TOOLS;
 	if (installed !== undefined) {
 		rmSync("node_modules", { recursive: true, force: true });

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Creates the package like npm does, installs it in a new project, and checks what users get: the programs start, the client's
-# types are found, and the examples in docs/reference/client.md compile and work with an agent from the package.
+# Creates the package like npm does, installs it in a new project, and checks what users get: the programs start, the
+# client's types are found, and the examples in docs/reference/client.md compile and work with an agent from the
+# package.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 bin=$PWD/node_modules/.bin

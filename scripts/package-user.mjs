@@ -1,5 +1,5 @@
-// Creates a project like a user's: the examples of docs/reference/client.md as example-N.ts, and a tsconfig for each way to resolve
-// modules.
+// Creates a project like a user's: the examples of docs/reference/client.md as example-N.ts, and a tsconfig for each
+// way to resolve modules.
 //   node scripts/package-user.mjs FOLDER
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

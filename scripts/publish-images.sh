@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Builds the images for amd64 and arm64, and pushes them to a registry (docs/operate/publish-images.md).
 #
-# It builds each architecture on its own and joins them with `docker manifest`, because Docker's default builder cannot always build several at once.
+# It builds each architecture on its own and joins them with `docker manifest`, because Docker's default builder cannot
+# always build several at once.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -94,7 +95,8 @@ done
 
 # A prerelease, such as 1.0.0-rc.1, must not reach users who follow a moving tag.
 [[ $version != *-* ]] || exit 0
-# A registry cannot move several tags at once. They move last, when it has accepted the same lists under the version's tag.
+# A registry cannot move several tags at once. They move last, when it has accepted the same lists under the version's
+# tag.
 for tag in "${version%.*}" latest; do
 	for name in "${names[@]}"; do
 		push_list "$name" "$tag" ||

@@ -1,7 +1,8 @@
 /**
  * Runs one large simulated gossip pool whose members already know each other, and prints whether it behaved as promised
- * (`agent/sim/large-pool.ts`): `npm run sim -- large --seed 1 --nodes 10000 --loss 0.25 --steps event,kill`. The same arguments
- * result in the same trace hash. 10,000 members need 5 GB and several minutes. The exit code is 1 after a violation.
+ * (`agent/sim/large-pool.ts`): `npm run sim -- large --seed 1 --nodes 10000 --loss 0.25 --steps event,kill`. The same
+ * arguments result in the same trace hash. 10,000 members need 5 GB and several minutes. The exit code is 1 after a
+ * violation.
  */
 import { parseArgs } from "node:util";
 import { type LargePoolStep, largePoolSteps, runLargePool } from "../agent/sim/large-pool.ts";

@@ -1,8 +1,8 @@
 /**
- * Prints the tables in docs/reference/benchmarks.md: how fast an event reaches 1,000 simulated members with different packet loss,
- * compared with the curve that Serf publishes; and how often other members are wrongly reported as failed when some members are
- * overloaded, with and without Lifeguard. `npm run sim -- scale [convergence|jams] [nodes]` needs several minutes, and 5 GB for
- * 10,000 members (`convergence 10000`).
+ * Prints the tables in docs/reference/benchmarks.md: how fast an event reaches 1,000 simulated members with different
+ * packet loss, compared with the curve that Serf publishes; and how often other members are wrongly reported as failed
+ * when some members are overloaded, with and without Lifeguard. `npm run sim -- scale [convergence|jams] [nodes]` needs
+ * several minutes, and 5 GB for 10,000 members (`convergence 10000`).
  */
 
 import { measureFalseDeaths } from "../agent/sim/false-deaths.ts";
@@ -11,8 +11,8 @@ import { spreadShares } from "../agent/sim/spread.ts";
 
 /**
  * Returns the share of members that know an event after `rounds` gossip intervals, as Serf's convergence simulator
- * (serf.io/docs/internals/simulator) computes it: by logistic growth, in which half of the members that a message reaches are
- * new.
+ * (serf.io/docs/internals/simulator) computes it: by logistic growth, in which half of the members that a message
+ * reaches are new.
  */
 function publishedShare(nodeCount: number, fanout: number, lossRate: number, rounds: number): number {
 	const contact = (fanout / nodeCount) * (1 - lossRate) * 0.5;
@@ -40,8 +40,8 @@ async function convergence(nodeCount: number): Promise<void> {
 }
 
 /**
- * Simulates the anomaly of the Lifeguard paper (Dadgar et al. 2018): some members repeatedly stop handling messages while their
- * timers continue.
+ * Simulates the anomaly of the Lifeguard paper (Dadgar et al. 2018): some members repeatedly stop handling messages
+ * while their timers continue.
  */
 async function jams(nodeCount: number): Promise<void> {
 	console.log(

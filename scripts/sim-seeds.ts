@@ -1,6 +1,7 @@
 /**
- * Runs simulated clusters under faults on all cores: `npm run sim -- seeds 10000`. Each seed is one cluster for a minute of simulated time. Prints
- * every violation with the command that repeats it. The exit code is 1 after a violation.
+ * Runs simulated clusters under faults on all cores: `npm run sim -- seeds 10000`. Each seed is one cluster for a
+ * minute of simulated time. Prints every violation with the command that repeats it. The exit code is 1 after a
+ * violation.
  */
 import { type ChildProcess, fork } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -28,8 +29,8 @@ if (![first, count, jobs].every((value) => Number.isInteger(value) && value > 0)
 }
 
 /**
- * These options save a fifth of the processor time: most objects live for less than a simulated second, errors are frequent and nobody reads their
- * stacks, and all functions are soon used often.
+ * These options save a fifth of the processor time: most objects live for less than a simulated second, errors are
+ * frequent and nobody reads their stacks, and all functions are soon used often.
  */
 const execArgv = [
 	"--min-semi-space-size=64",
@@ -62,6 +63,7 @@ function runSeeds(program: string): Promise<void> {
 		let child: ChildProcess;
 		let running: number | undefined;
 		let timeout: NodeJS.Timeout | undefined;
+
 		const runNext = () => {
 			clearTimeout(timeout);
 			running = next < first + count ? next++ : undefined;
@@ -73,22 +75,27 @@ function runSeeds(program: string): Promise<void> {
 			child.send(running);
 			timeout = setTimeout(() => child.kill("SIGKILL"), seedMsMax);
 		};
+
 		const start = () => {
 			const env = { ...process.env, ...(values.trace ? { SIM_TRACE: "1" } : {}) };
 			child = fork(program, { env, execArgv });
+
 			child.on("message", (report: SeedReport) => {
 				done++;
 				for (const name of Object.keys(sums) as (keyof typeof sums)[]) sums[name] += report[name];
 				if (report.violation !== undefined) violated(report.seed, report.violation);
 				runNext();
 			});
+
 			child.on("exit", (code, signal) => {
 				if (running === undefined) return;
 				violated(running, `the process ended with ${signal ?? `code ${code}`}`);
 				start();
 			});
+
 			runNext();
 		};
+
 		start();
 	});
 }

@@ -1,11 +1,11 @@
 /**
- * Runs a simulated gossip pool from one seed and prints whether it behaved as promised: `npm run sim -- gossip --seed 42 --nodes 100
- * --faults loss=0.3,pause,crash --seconds 60`. The same arguments result in the same trace hash. The exit code is 1 after a
- * violation.
+ * Runs a simulated gossip pool from one seed and prints whether it behaved as promised: `npm run sim -- gossip --seed
+ * 42 --nodes 100 --faults loss=0.3,pause,crash --seconds 60`. The same arguments result in the same trace hash. The
+ * exit code is 1 after a violation.
  *
- * With 1,000 members or more, the members already know each other at the start, because joining one after the other takes n²
- * messages. For 10,000 members set `NODE_OPTIONS=--max-old-space-size=12000` and use no partitions: thousands of members that
- * each suspect thousands need too much memory.
+ * With 1,000 members or more, the members already know each other at the start, because joining one after the other
+ * takes n² messages. For 10,000 members set `NODE_OPTIONS=--max-old-space-size=12000` and use no partitions: thousands
+ * of members that each suspect thousands need too much memory.
  */
 import { parseArgs } from "node:util";
 import { type GossipFault, gossipFaults, runGossipScenario } from "../agent/sim/gossip-scenario.ts";

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Runs real agents under load and faults: scripts/soak.sh [DURATION] [OPTION...] (test/soak/main.ts). Needs root.
-# They have namespaces of their own for processes, mounts and the network, so that nothing is left when this script ends or is killed.
+# They have namespaces of their own for processes, mounts and the network, so that nothing is left when this script ends
+# or is killed.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

@@ -2,7 +2,8 @@
 
 suite() { node --import tsx scripts/test/main.ts "$@"; }
 
-# run_steps [STEP...]: builds the programs and runs the given steps, or all of them. A step that fails does not stop the others.
+# run_steps [STEP...]: builds the programs and runs the given steps, or all of them. A step that fails does not stop the
+# others.
 run_steps() {
 	local step began outcome passed=0 failed=0 summary=
 	[ $# -gt 0 ] || set -- "${steps[@]}"

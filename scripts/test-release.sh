@@ -23,7 +23,8 @@ step_docker29() (
 	DISCO_DOCKER=29 suite containers test/docker/ test/replays/registrator
 )
 
-# Runs the tests of the registrator and the demo again on Debian 12's Docker 20.10, with Compose 2.40 and the legacy builder.
+# Runs the tests of the registrator and the demo again on Debian 12's Docker 20.10, with Compose 2.40 and the legacy
+# builder.
 step_old_docker() (
 	unset DISCO_LONG
 	DISCO_DOCKER=old suite containers registrator test/docker/{compose,front-page}.test.ts
@@ -38,7 +39,8 @@ step_etcd() {
 # Runs real agents under load and faults, with containers in a real Docker engine.
 step_soak() { bash scripts/soak.sh 3m --docker --seed 1; }
 
-# Runs `npm test` and `npm run check` on the Node that the packages contain. Its build stores functions that only this Node can use.
+# Runs `npm test` and `npm run check` on the Node that the packages contain. Its build stores functions that only this
+# Node can use.
 step_node() {
 	(
 		unset DISCO_LONG

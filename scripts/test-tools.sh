@@ -11,10 +11,11 @@
 #   images            the files of the base images, with the Node of the packages, which is also node-shipped
 #   disco-0.2.0.deb   the released package, from which that test upgrades
 #
-# `npm run tools -- release` also installs the programs that only the release suite needs: Patroni, ntfy, the newest etcd
-# as etcd-newest, Docker 29 as dockerd-29, SeaweedFS, rclone and grpcurl.
+# `npm run tools -- release` also installs the programs that only the release suite needs: Patroni, ntfy, the newest
+# etcd as etcd-newest, Docker 29 as dockerd-29, SeaweedFS, rclone and grpcurl.
 #
-# The peers are built once and kept in DISCO_TOOLS (default ~/.cache/disco-tools). The script fails if something is still missing at the end.
+# The peers are built once and kept in DISCO_TOOLS (default ~/.cache/disco-tools). The script fails if something is
+# still missing at the end.
 set -euo pipefail
 
 tools=${DISCO_TOOLS:-$HOME/.cache/disco-tools}
@@ -117,8 +118,8 @@ ensure_go() {
 	go_is_recent "$go"
 }
 
-# build NAME IMPORT MODULE@VERSION [FLAG...]: builds a program in a temporary module, because `go install` refuses modules with replace
-# directives.
+# build NAME IMPORT MODULE@VERSION [FLAG...]: builds a program in a temporary module, because `go install` refuses
+# modules with replace directives.
 build() {
 	local name=$1 import=$2 module=$3 folder=$tools/src/$1
 	[ -x "$bin/$name" ] && return 0
@@ -158,7 +159,8 @@ build_discovery() {
 	fi
 }
 
-# open_newer_debian FOLDER: sets `apt` to a command that downloads packages of Debian's newer releases, with its lists in FOLDER.
+# open_newer_debian FOLDER: sets `apt` to a command that downloads packages of Debian's newer releases, with its lists
+# in FOLDER.
 open_newer_debian() {
 	local folder=$1 uri release
 	mkdir -p "$folder"/{lists/partial,cache/archives/partial}
@@ -187,8 +189,8 @@ install_newest_docker() {
 	rm -rf "$folder"
 }
 
-# Installs other versions of HAProxy as haproxy-VERSION: 2.8 from a Python package, 3.0 and 3.2 from newer releases of Debian. The
-# latter use their own C library, so that this machine's does not change.
+# Installs other versions of HAProxy as haproxy-VERSION: 2.8 from a Python package, 3.0 and 3.2 from newer releases of
+# Debian. The latter use their own C library, so that this machine's does not change.
 install_haproxies() {
 	local folder=$tools/src/haproxy patchelf apt libraries release version
 	[ -x "$bin/haproxy-2.8" ] && [ -x "$bin/haproxy-3.0" ] && [ -x "$bin/haproxy-3.2" ] && return 0
@@ -218,8 +220,9 @@ install_haproxies() {
 	rm -rf "$folder"/{lists,cache}
 }
 
-# Consul's test server gives an agent two seconds to start, which a busy machine exceeds, and the tests then try twice more. This copy waits
-# for up to a minute, asks less often, and ends the run if the agent does not answer. The tests themselves are unchanged.
+# Consul's test server gives an agent two seconds to start, which a busy machine exceeds, and the tests then try twice
+# more. This copy waits for up to a minute, asks less often, and ends the run if the agent does not answer. The tests
+# themselves are unchanged.
 copy_patient_sdk() {
 	local source server=sdk/testutil/server.go
 	source=$("$go" list -m -f '{{.Dir}}' github.com/hashicorp/consul/sdk) || return 1
@@ -282,7 +285,8 @@ build_released_package() {
 	[ -e "$package" ]
 }
 
-# from_conda NAME=VERSION [LINK]: installs a package of conda-forge into its own folder, and links its program. LINK ends with the program's name.
+# from_conda NAME=VERSION [LINK]: installs a package of conda-forge into its own folder, and links its program. LINK
+# ends with the program's name.
 from_conda() {
 	local package=$1 link=${2:-$bin/${1%=*}} folder=$tools/conda/${1/=/-}
 	local program=${link##*/}

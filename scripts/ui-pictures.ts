@@ -36,16 +36,21 @@ const pictures: readonly (readonly [name: string, path: string, ready: (page: Pa
 	],
 ];
 
-/** Makes the seconds of the scene look like the last hour in a real network, by changing times and addresses in the agent's answers. */
+/**
+ * Makes the seconds of the scene look like the last hour in a real network, by changing times and addresses in the
+ * agent's answers.
+ */
 async function stretchTime(page: Page, { startMs }: Scene): Promise<void> {
 	const minuteMs = 60_000;
 	const endMs = Date.now();
+
 	const stretched = (time: string) => {
 		const ms = Date.parse(time);
 		return ms > endMs
 			? time
 			: new Date(endMs - 3 * minuteMs - ((endMs - ms) / (endMs - startMs)) * 57 * minuteMs).toISOString();
 	};
+
 	await page.route(
 		({ pathname, searchParams }) => pathname.startsWith("/v1/") && !searchParams.has("stream"),
 		async (route) => {

@@ -1,4 +1,5 @@
-// The datacenter in the pictures of the web UI: three servers, of which one is lost, failing services, routes, keys and locks.
+// The datacenter in the pictures of the web UI: three servers, of which one is lost, failing services, routes, keys and
+// locks.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -57,9 +58,11 @@ export async function startScene(network: string): Promise<Scene> {
 		const args = ["-server", "-ui", role, "-retry-interval=500ms", `-data-dir=${join(dir, `${number}`)}`];
 		return new ClusterAgent(`fra-${number}`, `${network}.${number}`, [...args, "-hcl", settings]);
 	});
+
 	const { client, host } = servers[0] as ClusterAgent;
 	const ended = new AbortController();
 	let announcing: Promise<void> | undefined;
+
 	const stop = async () => {
 		ended.abort();
 		await announcing;
@@ -67,6 +70,7 @@ export async function startScene(network: string): Promise<Scene> {
 		await Promise.all(servers.map((server) => server.end("SIGKILL")));
 		rmSync(dir, { recursive: true, force: true });
 	};
+
 	try {
 		for (const server of servers) server.start();
 		await eventually("three voters", async () => (await client.operator.autopilotState()).Voters.length === 3, 90_000);
@@ -92,9 +96,11 @@ async function register(servers: readonly ClusterAgent[]): Promise<void> {
 			Check: { CheckID: id, Name: "GET /health", TTL: "1h", Status: "passing" },
 		});
 	}
+
 	for (const [name, value] of Object.entries({ DB_HOST: "10.0.0.5", DB_PASSWORD: "first-example", PORT: "3000" })) {
 		for (const service of ["api", "payments"]) await client.kv.put(`service/${service}/prod/${name}`, value);
 	}
+
 	await client.kv.put("app/web.json", '{\n  "port": 8080,\n  "workers": 4,\n  "log": "info"\n}\n');
 	await client.kv.put("app/worker.yaml", "queue: mail\nworkers: 2\n");
 	const session = await client.session.create({ Name: "deploy of api", Node: "fra-2", TTL: "1h" });
@@ -110,6 +116,7 @@ async function play(servers: readonly ClusterAgent[]): Promise<void> {
 		const output = `HTTP GET http://${address}:${port}/health: ${text}`;
 		await servers[server - 1]?.client.agent.updateCheck(id, { status, output });
 	};
+
 	await sleep(2_000);
 	await client.agent.serviceMaintenance("api-3", true, { reason: "new disk" });
 	await sleep(2_000);
@@ -125,6 +132,7 @@ async function play(servers: readonly ClusterAgent[]): Promise<void> {
 	await eventually("the removal", async () => (await client.catalog.service("scheduler")).value.length === 0, 90_000);
 	await response("api-6", "critical", '503 Service Unavailable Output: {"status":"down","error":"cache is not ready"}');
 	await client.kv.put("service/payments/prod/DB_HOST", "10.0.0.6");
+
 	const exhausted =
 		"500 Internal Server Error Output: connection pool exhausted: postgres 10.0.0.6:5432 timeout after 5000ms";
 	for (const id of ["payments-1", "payments-2"]) await response(id, "critical", exhausted);
@@ -165,6 +173,7 @@ function routeOf(service: string, number: number, rate: number): readonly RouteR
 		RequestsPerSecond,
 		ErrorsPerSecond,
 	});
+
 	const Instances = instances
 		.filter((each) => each.service === service && each.server !== 3)
 		.map(({ id, server, address: host, port }, at) => {
@@ -173,9 +182,11 @@ function routeOf(service: string, number: number, rate: number): readonly RouteR
 				? { ...place, State: "critical" as const, Problem: 'its check "GET /health" fails', Traffic: traffic(0) }
 				: { ...place, State: "ready" as const, Problem: "", Traffic: traffic(rate / (1 + number / 2) + at) };
 		});
+
 	const Problems = Instances.filter(({ Problem }) => Problem !== "").map(({ ID, Problem }) => `${ID}: ${Problem}`);
 	const Ready = Instances.length - Problems.length;
 	const NotAfter = new Date(Date.now() + (74.5 - 6 * number) * 86_400_000).toISOString();
+
 	return [
 		{
 			...{ Address: address, Service: service, Ready, Total: Instances.length, Problems, Instances },

@@ -1,4 +1,5 @@
-// Sample data for the charts and the request log in the pictures of the web UI. The scene's balancers only announce routes, so they have no history.
+// Sample data for the charts and the request log in the pictures of the web UI. The scene's balancers only announce
+// routes, so they have no history.
 import type { RequestLog, TrafficHistory, TrafficReport, TrafficSeries } from "../lib/api/index.ts";
 
 const minuteMs = 60_000;

@@ -1,7 +1,7 @@
 import { connect as connectTcp, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { clientTls } from "../../lib/tls/index.ts";
-import { connectOptions, type AgentTls, type ProbePlan } from "./plan.ts";
+import { type AgentTls, connectOptions, type ProbePlan } from "./plan.ts";
 import type { Target } from "./target.ts";
 
 /**

@@ -4,7 +4,7 @@ import { formatDuration } from "../../lib/duration.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import { createExecOutputDecoder } from "./docker-output.ts";
 import { type Outcome, outputSizeBytesDefault, type Probe, type ProbePlan, timeoutMsDefault } from "./plan.ts";
-import { formatCapturedOutput, createTailBuffer } from "./tail-buffer.ts";
+import { createTailBuffer, formatCapturedOutput } from "./tail-buffer.ts";
 
 /**
  * Checks a container.

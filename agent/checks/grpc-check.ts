@@ -3,8 +3,8 @@ import { errorMessage } from "../../lib/errors.ts";
 import { hostPort } from "../../lib/net/ip-address.ts";
 import { clientTls } from "../../lib/tls/index.ts";
 import { formatDialError } from "./go-errors.ts";
-import { type Outcome, type AgentTls, type ProbePlan, type TlsProbe, timeoutMsDefault } from "./plan.ts";
-import { splitHostPort, type Target, describeInvalidTarget } from "./target.ts";
+import { type AgentTls, type Outcome, type ProbePlan, type TlsProbe, timeoutMsDefault } from "./plan.ts";
+import { describeInvalidTarget, splitHostPort, type Target } from "./target.ts";
 
 /** Names of `grpc.health.v1.HealthCheckResponse.ServingStatus`, by number. */
 const servingStatuses = ["UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE_UNKNOWN"] as const;
@@ -21,7 +21,9 @@ export const grpcCheck: TlsProbe = async (plan, signal, agentTls) => {
 
 	const address = splitHostPort(server);
 	if (address === undefined) {
-		return critical(`rpc error: code = Unavailable desc = ${formatTransportError(describeInvalidTarget("tcp", server))}`);
+		return critical(
+			`rpc error: code = Unavailable desc = ${formatTransportError(describeInvalidTarget("tcp", server))}`,
+		);
 	}
 
 	try {
@@ -120,7 +122,8 @@ async function formatGrpcError(server: string, error: unknown): Promise<string> 
 	const name = (status[code] ?? String(code))
 		.toLowerCase()
 		.replaceAll(/(?:^|_)([a-z])/g, (_, letter: string) => letter.toUpperCase());
-	const reason = name === "DeadlineExceeded" ? "context deadline exceeded" : extractConnectionError(server, details ?? "");
+	const reason =
+		name === "DeadlineExceeded" ? "context deadline exceeded" : extractConnectionError(server, details ?? "");
 	return `rpc error: code = ${name} desc = ${reason}`;
 }
 
@@ -137,7 +140,9 @@ function extractConnectionError(server: string, details: string): string {
 
 	const systemCode = /connect (E[A-Z]+) /.exec(lastError)?.[1];
 	if (systemCode !== undefined)
-		return formatTransportError(formatDialError("tcp", server, Object.assign(new Error(lastError), { code: systemCode })));
+		return formatTransportError(
+			formatDialError("tcp", server, Object.assign(new Error(lastError), { code: systemCode })),
+		);
 
 	if (!lastError.includes("SSL")) return lastError.trim();
 	const reason = formatDialError("tcp", server, new Error(lastError.trim()));

@@ -6,7 +6,7 @@ import { hideAddressSecrets } from "../../lib/net/url-secrets.ts";
 import { dial } from "./dial.ts";
 import { formatDialError } from "./go-errors.ts";
 import { type Outcome, type TlsProbe, timeoutMsDefault } from "./plan.ts";
-import { splitHostPort, describeInvalidTarget } from "./target.ts";
+import { describeInvalidTarget, splitHostPort } from "./target.ts";
 
 /** Reports passing if an HTTP/2 connection can be opened and the server replies to a ping. */
 export const h2pingCheck: TlsProbe = async (plan, signal, agentTls) => {
@@ -23,7 +23,9 @@ export const h2pingCheck: TlsProbe = async (plan, signal, agentTls) => {
 		socket = await dial(plan, address, limit, agentTls, ["h2"]);
 	} catch (error) {
 		end();
-		return critical(`Failed to dial to ${target}: ${limit.aborted ? "i/o timeout" : formatDialError("tcp", target, error)}`);
+		return critical(
+			`Failed to dial to ${target}: ${limit.aborted ? "i/o timeout" : formatDialError("tcp", target, error)}`,
+		);
 	}
 
 	try {

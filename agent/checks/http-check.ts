@@ -8,9 +8,9 @@ import { clientTls } from "../../lib/tls/index.ts";
 import { CheckUrlError, parseCheckUrl } from "./check-url.ts";
 import { formatDialError } from "./go-errors.ts";
 import {
+	type AgentTls,
 	connectOptions,
 	type Outcome,
-	type AgentTls,
 	outputSizeBytesDefault,
 	type ProbePlan,
 	type TlsProbe,
@@ -69,7 +69,10 @@ export const httpCheck: TlsProbe = async (plan, signal, agentTls) => {
 		}
 	} catch (error) {
 		const redactedUrl = hideAddressSecrets(http.url);
-		return { status: "critical", output: `${capitalizeMethod(method)} "${redactedUrl}": ${formatRequestError(lastUrl, limit, error)}` };
+		return {
+			status: "critical",
+			output: `${capitalizeMethod(method)} "${redactedUrl}": ${formatRequestError(lastUrl, limit, error)}`,
+		};
 	} finally {
 		end();
 	}

@@ -45,6 +45,7 @@ describe("HTTP check", () => {
 				request.on("end", () => response.end(`${request.method} ${agent} ${probe} ${body}`));
 			}
 		});
+
 		server.listen(0, "127.0.0.1");
 		await once(server, "listening");
 		base = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;

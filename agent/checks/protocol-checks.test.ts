@@ -71,13 +71,16 @@ describe("gRPC check", () => {
 			responseSerialize: same,
 			responseDeserialize: same,
 		} as const;
+
 		const check: grpc.handleUnaryCall<Buffer, Buffer> = (call, response) => {
 			const status = statuses[call.request.subarray(2).toString()];
 			if (status === undefined) response({ code: grpc.status.NOT_FOUND, details: "unknown service" });
 			else response(null, Buffer.from(status === 0 ? [] : [8, status]));
 		};
+
 		server.addService({ Check: method }, { Check: check });
 		servers.push(server);
+
 		return new Promise((resolve, reject) => {
 			server.bindAsync(`${host}:0`, credentials, (error, port) => {
 				if (error === null) resolve(`${host}:${port}`);
@@ -173,6 +176,7 @@ describe("the agent's own TLS", () => {
 		const https = createHttpsServer(options, (_, response) => response.end("seen")).listen(0, host);
 		const h2 = createSecureServer(options).listen(0, host);
 		await Promise.all([once(https, "listening"), once(h2, "listening")]);
+
 		const ask = (table: typeof own, kind: string, change: Partial<ProbePlan>) =>
 			table[kind]?.(probePlan({ kind, ...change }), new AbortController().signal);
 		const http = {
@@ -184,11 +188,13 @@ describe("the agent's own TLS", () => {
 			tlsServerName: "checked.test",
 			tlsSkipVerify: false,
 		};
+
 		expect(await ask(own, "http", { http })).toMatchObject({ status: "passing" });
 		expect(await ask(probes, "http", { http })).toMatchObject({ status: "critical" });
 		const target = `${host}:${portOf(h2)}`;
 		expect(await ask(own, "h2ping", { target, tls: strict })).toMatchObject({ status: "passing" });
 		expect(await ask(probes, "h2ping", { target, tls: strict })).toMatchObject({ status: "critical" });
+
 		https.close();
 		h2.close();
 	});

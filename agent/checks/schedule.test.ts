@@ -15,10 +15,12 @@ function setUp(options: { eagerStart?: boolean; outcome?: () => Outcome; concurr
 	const clock = new FakeClock();
 	const probedAtMs: number[] = [];
 	const reports: string[] = [];
+
 	const probe: Probe = async () => {
 		probedAtMs.push(clock.monotonicMs());
 		return options.outcome?.() ?? passing;
 	};
+
 	const schedule = createCheckSchedule({
 		clock,
 		random: fakeRandom(5),
@@ -27,6 +29,7 @@ function setUp(options: { eagerStart?: boolean; outcome?: () => Outcome; concurr
 		eagerStart: options.eagerStart ?? true,
 		...(options.concurrencyMax === undefined ? {} : { concurrencyMax: options.concurrencyMax }),
 	});
+
 	return { clock, schedule, probedAtMs, reports };
 }
 
@@ -55,6 +58,7 @@ describe("check schedule", () => {
 	it("gives every probe a signal of its own, so that nothing piles up on one", async () => {
 		const clock = new FakeClock();
 		const signals = new Set<AbortSignal>();
+
 		const schedule = createCheckSchedule({
 			clock,
 			random: fakeRandom(5),
@@ -67,6 +71,7 @@ describe("check schedule", () => {
 			report: () => {},
 			eagerStart: true,
 		});
+
 		schedule.start(plan(), { restored: false });
 		await clock.advanceAsync(45_000);
 		expect(signals.size).toBe(5);
@@ -118,6 +123,7 @@ describe("check schedule", () => {
 		const clock = new FakeClock();
 		const reports: string[] = [];
 		let aborted = false;
+
 		const schedule = createCheckSchedule({
 			clock,
 			random: fakeRandom(1),
@@ -133,6 +139,7 @@ describe("check schedule", () => {
 			report: (id) => void reports.push(id),
 			eagerStart: true,
 		});
+
 		schedule.start(plan(), { restored: false });
 		await clock.advanceAsync(1);
 		schedule.stop("c");
@@ -145,6 +152,7 @@ describe("check schedule", () => {
 		const clock = new FakeClock();
 		let running = 0;
 		let most = 0;
+
 		const schedule = createCheckSchedule({
 			clock,
 			random: fakeRandom(1),
@@ -163,9 +171,11 @@ describe("check schedule", () => {
 			eagerStart: true,
 			concurrencyMax: 3,
 		});
+
 		for (let each = 0; each < 10; each++) {
 			schedule.start(plan({ timeoutMs: 50, content: { checkId: `c${each}`, status: "passing" } }), { restored: false });
 		}
+
 		await clock.advanceAsync(1_000);
 		expect(most).toBe(3);
 	});
@@ -176,6 +186,7 @@ describe("check schedule", () => {
 		let most = 0;
 		const latenessMs: number[] = [];
 		const lastMs = new Map<string, number>();
+
 		const probe: Probe = ({ content, timeoutMs }) => {
 			most = Math.max(most, ++running);
 			const beforeMs = lastMs.get(content.checkId);
@@ -190,6 +201,7 @@ describe("check schedule", () => {
 				});
 			});
 		};
+
 		const schedule = createCheckSchedule({
 			clock,
 			random: fakeRandom(3),
@@ -198,12 +210,14 @@ describe("check schedule", () => {
 			eagerStart: false,
 			concurrencyMax: 8,
 		});
+
 		// 100 checks hang for their full ten seconds and need 50 slots, but there are only 32. Another 100 checks are fast
 		// and share 8 slots.
 		for (let each = 0; each < 200; each++) {
 			const timeoutMs = each < 100 ? 10_000 : 10;
 			schedule.start(plan({ timeoutMs, content: { checkId: `c${each}`, status: "passing" } }), { restored: false });
 		}
+
 		await clock.advanceAsync(300_000);
 		expect(most).toBeLessThanOrEqual(40);
 		// After the schedule has learned which checks hang, the quick ones are probed on time.
@@ -215,6 +229,7 @@ describe("check schedule", () => {
 		const clock = new FakeClock();
 		const outage = { fromMs: 300_000, toMs: 325_000 };
 		const passedAtMs = new Map<string, number>();
+
 		const schedule = createCheckSchedule({
 			clock,
 			random: fakeRandom(4),
@@ -234,10 +249,12 @@ describe("check schedule", () => {
 			eagerStart: false,
 			concurrencyMax: 8,
 		});
+
 		// The hanging checks need three times as many slots as there are, so each waits a minute for its turn.
 		for (const id of [...Array(200).keys()].map((each) => `h${each}`).concat([...Array(40).keys()].map(String))) {
 			schedule.start(plan({ content: { checkId: id, status: "passing" } }), { restored: false });
 		}
+
 		await clock.advanceAsync(outage.toMs + 60_000);
 		expect(passedAtMs.size).toBe(40);
 		// The limit is the sum of the running probe (10 s), the interval (10 s) and the wait for a free slot (at most 10

@@ -4,7 +4,7 @@ import { signalGroup } from "../../lib/process/group.ts";
 import { startScript } from "../../lib/process/start-script.ts";
 import { processTurns } from "../../lib/process/turns.ts";
 import { type Outcome, outputSizeBytesDefault, type Probe, type ProbePlan } from "./plan.ts";
-import { formatCapturedOutput, createTailBuffer } from "./tail-buffer.ts";
+import { createTailBuffer, formatCapturedOutput } from "./tail-buffer.ts";
 
 /** As in Consul, scripts get a longer default timeout than other checks. */
 const scriptTimeoutMsDefault = 30_000;

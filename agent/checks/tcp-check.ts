@@ -2,7 +2,7 @@ import { createTimeoutSignal } from "../../lib/async/timeout-signal.ts";
 import { dial } from "./dial.ts";
 import { formatDialError } from "./go-errors.ts";
 import { type TlsProbe, timeoutMsDefault } from "./plan.ts";
-import { splitHostPort, describeInvalidTarget } from "./target.ts";
+import { describeInvalidTarget, splitHostPort } from "./target.ts";
 
 /** Reports passing if a connection can be opened. With `tls`, the handshake must succeed, too. */
 export const tcpCheck: TlsProbe = async (plan, signal, agentTls) => {

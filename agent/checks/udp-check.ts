@@ -3,7 +3,7 @@ import { lookup } from "node:dns/promises";
 import { isIPv6 } from "node:net";
 import { formatDialError } from "./go-errors.ts";
 import { type Outcome, type Probe, timeoutMsDefault } from "./plan.ts";
-import { splitHostPort, type Target, describeInvalidTarget } from "./target.ts";
+import { describeInvalidTarget, splitHostPort, type Target } from "./target.ts";
 
 /**
  * Reports critical only if the host signals that the port is closed (ICMP port unreachable), because most UDP services

@@ -33,21 +33,29 @@ export function advertisedAddresses(
 		if (text !== "" && !isAnyAddress(text)) parseSingleAddress(key, text);
 	}
 
-	const lan = parseReachableAddress("advertise_addr", given.advertise_addr) ?? defaultAdvertiseAddress(bindAddress, machineAddresses);
+	const lan =
+		parseReachableAddress("advertise_addr", given.advertise_addr) ??
+		defaultAdvertiseAddress(bindAddress, machineAddresses);
 	const wan = parseReachableAddress("advertise_addr_wan", given.advertise_addr_wan) ?? lan;
 
 	return {
 		advertiseAddress: lan,
 		advertiseWanAddress: wan,
-		taggedAddresses: { ...given.tagged_addresses, ...poolTaggedAddresses("lan", lan, given), ...poolTaggedAddresses("wan", wan, given) },
+		taggedAddresses: {
+			...given.tagged_addresses,
+			...poolTaggedAddresses("lan", lan, given),
+			...poolTaggedAddresses("wan", wan, given),
+		},
 	};
 }
 
 /** Returns the tagged addresses of a pool: the address itself, and one for each address family that the node has. */
 function poolTaggedAddresses(pool: "lan" | "wan", address: string, given: Fragment): Record<string, string> {
 	const prefix = pool === "lan" ? "advertise_addr" : "advertise_addr_wan";
-	const ipv4 = parseFamilyAddress(`${prefix}_ipv4`, given[`${prefix}_ipv4`], isIPv4, "IPv4") ?? (isIPv4(address) ? address : "");
-	const ipv6 = parseFamilyAddress(`${prefix}_ipv6`, given[`${prefix}_ipv6`], isIPv6, "IPv6") ?? (isIPv6(address) ? address : "");
+	const ipv4 =
+		parseFamilyAddress(`${prefix}_ipv4`, given[`${prefix}_ipv4`], isIPv4, "IPv4") ?? (isIPv4(address) ? address : "");
+	const ipv6 =
+		parseFamilyAddress(`${prefix}_ipv6`, given[`${prefix}_ipv6`], isIPv6, "IPv6") ?? (isIPv6(address) ? address : "");
 	return {
 		[pool]: address,
 		...(ipv4 === "" ? {} : { [`${pool}_ipv4`]: ipv4 }),

@@ -38,7 +38,8 @@ export function auditConfig({
 		throw invalid(`${keyPrefix}.rotate_bytes: ${sizeBytesMax} is negative; use a size in bytes, or 0 for no limit`);
 	if (!/^[0-7]{3,4}$/.test(mode))
 		throw invalid(`${keyPrefix}.mode: "${mode}" is not a file mode; use octal digits, such as "${modeDefault}"`);
-	if (!/^0?[0-7]{3}$/.test(mode)) throw invalid(`${keyPrefix}.mode: "${mode}" is not octal; use permissions such as "0640"`);
+	if (!/^0?[0-7]{3}$/.test(mode))
+		throw invalid(`${keyPrefix}.mode: "${mode}" is not octal; use permissions such as "0640"`);
 
 	return {
 		path: path.endsWith("/") ? `${resolve(path)}/audit.json` : resolve(path),

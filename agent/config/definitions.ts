@@ -3,8 +3,8 @@ import { type Decoder, fromPlainData, mapOf } from "../../lib/json/index.ts";
 import {
 	addressFields,
 	type CheckFields,
-	normalizeConnect,
 	headerField,
+	normalizeConnect,
 	proxyField,
 	type ServiceFields,
 	toApiService,
@@ -28,7 +28,9 @@ export function toServiceFields(definition: ServiceDefinition, path = ""): Servi
 		...decodeFreeForm("TaggedAddresses", tagged_addresses, mapOf(addressFields), path),
 		...decodeFreeForm("Proxy", wrapSingleBlocks(proxy), proxyField, path),
 		...(connect && { Connect: connectFields(connect, `${path}Connect.`) }),
-		...(hasChecks && { Checks: [...check, ...checks].map((each, index) => toCheckFields(each, `${path}Checks[${index}].`)) }),
+		...(hasChecks && {
+			Checks: [...check, ...checks].map((each, index) => toCheckFields(each, `${path}Checks[${index}].`)),
+		}),
 	};
 }
 

@@ -3,10 +3,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import {
-	toCheckFields,
 	loadAgentConfig,
 	type RuntimeConfig,
 	readFragments,
+	toCheckFields,
 	toServiceFields,
 	validateFragments,
 } from "./index.ts";

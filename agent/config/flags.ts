@@ -267,7 +267,9 @@ function parseNodeMeta(pairs: readonly string[]): Record<string, string> {
 }
 
 /** Leaves out options that were not given, so that they do not override the files. */
-function omitUndefined<Fields extends object>(fields: Fields): { [Name in keyof Fields]?: Exclude<Fields[Name], undefined> } {
+function omitUndefined<Fields extends object>(
+	fields: Fields,
+): { [Name in keyof Fields]?: Exclude<Fields[Name], undefined> } {
 	return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as {
 		[Name in keyof Fields]?: Exclude<Fields[Name], undefined>;
 	};

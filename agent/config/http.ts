@@ -88,7 +88,9 @@ export function httpSettings(given: Fragment, warn: (text: string) => void): Htt
 	return {
 		responseHeaders: headers,
 		allowedHosts: [...allowedHosts(http.allowed_hosts ?? []), ...corsAllowedHosts(headers)],
-		dnsDomains: [given.domain ?? "consul", given.alt_domain ?? ""].map(normalizeDomain).filter((domain) => domain !== ""),
+		dnsDomains: [given.domain ?? "consul", given.alt_domain ?? ""]
+			.map(normalizeDomain)
+			.filter((domain) => domain !== ""),
 		allowWriteFrom: http.allow_write_http_from ?? [],
 		blockEndpoints: http.block_endpoints ?? [],
 		headerBytesMax: headerBytes <= 0 ? undefined : headerBytes + headerBytesSlop,

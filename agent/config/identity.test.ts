@@ -24,6 +24,7 @@ function settings(stage: ClusterStage | undefined, given: Fragment = {}) {
 	const merged = withIdentity(given, identity, silent);
 	const { internalRpc: tls } = tlsWithIdentity(tlsConfig(merged, silent), identity);
 	const acl = aclWithIdentity(aclConfig(merged, silent), identity, given.acl);
+
 	return {
 		tls: [tls.verifyOutgoing, tls.verifyIncoming],
 		gossip: [merged.encrypt_verify_outgoing, merged.encrypt_verify_incoming],

@@ -173,7 +173,11 @@ function identityPems({ authorities, certificate, privateKey }: Identity) {
  * Returns the internal RPC TLS settings of a cluster that started out unsecured. The configured `verify_*` settings
  * stay on, and the configured CA stays trusted, because other agents may still use certificates that it issued.
  */
-function tlsForStage(stage: ClusterStage, configured: TlsConfig["internalRpc"], identity: Identity): TlsConfig["internalRpc"] {
+function tlsForStage(
+	stage: ClusterStage,
+	configured: TlsConfig["internalRpc"],
+	identity: Identity,
+): TlsConfig["internalRpc"] {
 	const isUsed = includesStage(stage, "used");
 	return {
 		...configured,

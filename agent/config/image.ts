@@ -32,7 +32,11 @@ export function configSources(flagPaths: readonly string[], env: Variables): Con
 	// several files in it.
 	if (command === "consul" && flagPaths.length > 0) return { paths: flagPaths, ...local };
 	const imagePath = existsSync(dir) ? dir : local.local?.path;
-	return { paths: imagePath === undefined ? flagPaths : [imagePath, ...flagPaths.filter((path) => resolve(path) !== imagePath)], ...local };
+	return {
+		paths:
+			imagePath === undefined ? flagPaths : [imagePath, ...flagPaths.filter((path) => resolve(path) !== imagePath)],
+		...local,
+	};
 }
 
 /** The facts about the machine that the image's conventions depend on. */

@@ -6,17 +6,17 @@ import {
 	checkDurationMs,
 	count,
 	durationMs,
+	fraction,
 	frontThreads,
 	int,
 	intBetween,
 	networks,
 	number,
 	positive,
-	fraction,
 	text,
 	textMap,
-	texts,
 	textOrTexts,
+	texts,
 } from "./strict-fields.ts";
 
 /** Accepts any value, and returns it as plain data with all `null` members removed. */

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
-import { toCheckFields, loadAgentConfig, type RuntimeConfig, toServiceFields } from "./index.ts";
+import { loadAgentConfig, type RuntimeConfig, toCheckFields, toServiceFields } from "./index.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "disco-config-"));
 afterAll(() => rmSync(dir, { recursive: true }));
@@ -76,6 +76,7 @@ describe("agent configuration", () => {
 		file("order/b.hcl", 'node_meta { k = "2" } recursors = ["10.0.0.2:54"] service { name = "s" }');
 		file("order/c.txt", "not read");
 		file("order/sub/d.json", '{"node_name":"not read"}');
+
 		const config = load([
 			"-dev",
 			"-config-dir",
@@ -87,6 +88,7 @@ describe("agent configuration", () => {
 			"-hcl",
 			"ports { http = 3 }",
 		]);
+
 		expect(config.nodeName).toBe("flag");
 		expect(config.nodeMeta).toEqual({ k: "2", l: "1" });
 		expect(config.dns.recursors).toEqual([
@@ -114,6 +116,7 @@ describe("agent configuration", () => {
 			check { name = "mem" args = ["true"] interval = "5s" }`,
 		);
 		const config = load(["-dev", "-config-file", hcl]);
+
 		expect(config.services.map((each) => toServiceFields(each))).toEqual([
 			{
 				ID: "api-1",

@@ -25,7 +25,11 @@ export function blocks<const Schema extends Fields>(
 	extraAliases: Readonly<Record<string, keyof Schema & string>> = {},
 ): NestedField<readonly Decoded<Schema>[]> {
 	const withoutUnderscores = Object.keys(schema).map((key) => [key.replaceAll("_", ""), key] as const);
-	return { ...field.blocks(schema), schema, aliases: new Map([...withoutUnderscores, ...Object.entries(extraAliases)]) };
+	return {
+		...field.blocks(schema),
+		schema,
+		aliases: new Map([...withoutUnderscores, ...Object.entries(extraAliases)]),
+	};
 }
 
 export function isNested(given: Field<unknown> | undefined): given is NestedField<unknown> {

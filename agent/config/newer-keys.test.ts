@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
-import { toCheckFields, loadAgentConfig, type RuntimeConfig, toServiceFields } from "./index.ts";
+import { loadAgentConfig, type RuntimeConfig, toCheckFields, toServiceFields } from "./index.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "disco-newer-keys-"));
 afterAll(() => rmSync(dir, { recursive: true }));

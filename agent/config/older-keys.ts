@@ -74,7 +74,10 @@ export function withoutOlderKeys(given: Fragment, warn: (text: string) => void):
 		const path = Object.hasOwn(replacedBy, key) ? replacedBy[key as keyof Fragment] : undefined;
 		if (path !== undefined) {
 			warn(`the "${key}" field is deprecated; use the "${path}" field instead`);
-			migrated = mergeFragments(migrated, nestValue(path.split("."), migrateValue(key, value))) as Record<string, unknown>;
+			migrated = mergeFragments(migrated, nestValue(path.split("."), migrateValue(key, value))) as Record<
+				string,
+				unknown
+			>;
 		} else if (Object.hasOwn(keysWithoutEffect, key)) {
 			warn(
 				`${key}: ${reasonsWithoutEffect[key] ?? "has no effect; disco has no service mesh, enterprise features or cloud services"}`,

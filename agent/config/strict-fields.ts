@@ -62,7 +62,8 @@ export const count = intBetween(0, Number.MAX_SAFE_INTEGER, "a whole number of 0
 
 export function intBetween(min: number, max: number, expected: string): Field<number> {
 	return strict((node) => {
-		const isInRange = node.kind === "number" && Number.isSafeInteger(node.value) && node.value >= min && node.value <= max;
+		const isInRange =
+			node.kind === "number" && Number.isSafeInteger(node.value) && node.value >= min && node.value <= max;
 		return isInRange ? node.value : undefined;
 	}, expected);
 }

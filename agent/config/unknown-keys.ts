@@ -53,7 +53,10 @@ export function withKnownKeys(
  * Applies `normalize` to each element of the list. Drops `null` elements, because programs write them for values that
  * were not filled in.
  */
-function normalizeList(list: ConfigNode & { readonly kind: "list" }, normalize: (node: ConfigNode) => ConfigNode): ConfigNode {
+function normalizeList(
+	list: ConfigNode & { readonly kind: "list" },
+	normalize: (node: ConfigNode) => ConfigNode,
+): ConfigNode {
 	return { ...list, items: list.items.filter((item) => item.kind !== "null").map(normalize) };
 }
 

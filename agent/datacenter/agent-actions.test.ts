@@ -31,21 +31,26 @@ describe("an action for another agent", () => {
 	it("is given to the agent once, and resolves when the agent has reported", async () => {
 		const { client, clock, notified } = await start([alive]);
 		let isDone = false;
+
 		const done = client.agents.act("n1", maintenance, write).then(() => {
 			isDone = true;
 		});
+
 		await clock.advanceAsync(10);
 		expect(notified).toEqual(["n1"]);
 		// The notification may get lost.
 		await clock.advanceAsync(2_000);
 		expect(notified).toEqual(["n1", "n1"]);
 		expect(await during(clock, client.agents.take("n2", write))).toEqual([]);
+
 		const taken = await during(clock, client.agents.take("N1", write));
 		expect(taken).toEqual([{ ...maintenance, serviceName: "web", id: expect.any(String) }]);
 		expect(await during(clock, client.agents.take("n1", write))).toEqual([]);
+
 		const outcome = { id: taken[0]?.id ?? "", code: "", message: "" };
 		await during(clock, client.agents.report("n2", outcome, write));
 		expect(isDone).toBe(false);
+
 		await during(clock, client.agents.report("n1", outcome, write));
 		await during(clock, done);
 		await clock.advanceAsync(5_000);
@@ -87,14 +92,17 @@ describe("an action for another agent", () => {
 		const deregistration: AgentAction = { ...maintenance, kind: "deregister" };
 		await endpoints.agents.act("n2", maintenance, write);
 		expect(checks("n2")).toEqual([["_service_maintenance:web-1", "it's slow"]]);
+
 		await endpoints.agents.act("n2", { ...maintenance, enable: false }, write);
 		expect(checks("n2")).toEqual([]);
 		await endpoints.agents.act("n2", { ...maintenance, serviceId: "" }, write);
 		expect(checks("n2")).toEqual([["_node_maintenance", "it's slow"]]);
+
 		for (const node of ["n1", "n2"]) {
 			await endpoints.agents.act(node, deregistration, write);
 			expect(store.nodeServices(node).value?.services).toEqual([]);
 		}
+
 		const { changes } = store.timeline({ kinds: ["service", "check"], node: "n2", limit: 10 }).value;
 		expect(changes.map(({ kind, after }) => [kind, after])).toEqual([
 			["service", undefined],
@@ -103,6 +111,7 @@ describe("an action for another agent", () => {
 			["check", "critical"],
 			["service", expect.any(String)],
 		]);
+
 		const unknown = { ...maintenance, serviceId: "" };
 		expect(await failure(endpoints.agents.act("n3", unknown, write))).toEqual(["AGENT_UNKNOWN", expect.any(String)]);
 		expect((await failure(endpoints.agents.act("n1", { ...deregistration, serviceId: "" }, write)))?.[0]).toBe(

@@ -4,8 +4,8 @@ import { DiscoError } from "../../lib/errors.ts";
 import {
 	type AgentAction,
 	type AgentsEndpoints,
-	formatActionCommand,
 	createWriteOrigin,
+	formatActionCommand,
 	type PendingAction,
 	type Server,
 	type WriteOptions,
@@ -90,7 +90,12 @@ export function agentsEndpoints(
 
 			const agent = pool?.find(node);
 			if (agent?.isAlive !== true)
-				return actInCatalog(server, { node, service, agent, origin: createWriteOrigin(options, clock) }, action, options);
+				return actInCatalog(
+					server,
+					{ node, service, agent, origin: createWriteOrigin(options, clock) },
+					action,
+					options,
+				);
 
 			requireDisco(agent, action);
 			if (waiting.size >= waitingMax)

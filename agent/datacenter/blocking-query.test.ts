@@ -21,12 +21,14 @@ describe("blocking queries", () => {
 		const { clock, store, blocking, put } = started();
 		put("a");
 		const ends: number[] = [];
+
 		for (let number = 0; number < 5_000; number++) {
 			const waiting = blocking.run((set) => store.kvGet("a", set), { minIndex: 1, maxWaitMs: 300_000 });
 			void Promise.resolve(waiting).then(() => ends.push(clock.monotonicMs()));
 		}
 		expect(blocking.waiting()).toBe(5_000);
 		expect(clock.pendingCount).toBeLessThan(100);
+
 		await clock.advanceAsync(299_999);
 		expect(ends).toHaveLength(0);
 		await clock.advanceAsync(20_000);
@@ -46,6 +48,7 @@ describe("blocking queries", () => {
 				(error: { code: string }) => error.code,
 			),
 		);
+
 		for (const controller of controllers.slice(0, 10)) controller.abort();
 		put("b");
 		put("a");
@@ -65,12 +68,14 @@ describe("blocking queries", () => {
 		const { clock, store, blocking, put } = started();
 		const hurried = hurriedClock((slice) => clock.after(0, slice));
 		for (let number = 0; number < 40_000; number++) put(`many/${number}`);
+
 		const waiting = blocking.run((set) => inSlices(store.kvList("many/", set), hurried), {
 			minIndex: 40_000,
 			maxWaitMs: 60_000,
 		});
 		put("many/0");
 		await clock.advanceAsync(10);
+
 		const { index, value: records } = await waiting;
 		expect([index, records.length]).toEqual([40_001, 40_000]);
 		// The list did not change while it was read, so the query waits for the next change.
@@ -78,17 +83,20 @@ describe("blocking queries", () => {
 			minIndex: 40_001,
 			maxWaitMs: 60_000,
 		});
+
 		await clock.advanceAsync(1_000);
 		expect(blocking.waiting()).toBe(1);
 		put("many/1");
 		await clock.advanceAsync(10);
 		expect((await next).index).toBe(40_002);
+
 		// One query is aborted and another times out while the list is still being read.
 		const signal = AbortSignal.abort();
 		const options = { minIndex: 50_000, maxWaitMs: 1 };
 		await expect(
 			blocking.run((set) => inSlices(store.kvList("many/", set), hurried), { ...options, signal }),
 		).rejects.toMatchObject({ code: "WAIT_ABORTED" });
+
 		put("many/2");
 		const due = blocking.run((set) => inSlices(store.kvList("many/", set), hurried), options);
 		await clock.advanceAsync(100);

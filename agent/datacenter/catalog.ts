@@ -1,6 +1,6 @@
 import { andThen, inSlices } from "../../lib/async/in-slices.ts";
 import type { Clock } from "../../lib/env/index.ts";
-import { type CatalogEndpoints, type Datacenters, createWriteOrigin, type Server } from "../endpoints/index.ts";
+import { type CatalogEndpoints, createWriteOrigin, type Datacenters, type Server } from "../endpoints/index.ts";
 import { instanceSelector } from "./select.ts";
 
 /** Serves `/v1/catalog/...` from this server's state. */

@@ -5,18 +5,18 @@ export { createBlockingQueries } from "./blocking-query.ts";
 export { catalogEndpoints } from "./catalog.ts";
 export {
 	announcementBody,
-	toAnnouncement,
 	CommitTimes,
 	ConsumerLog,
 	consumerEndpoints,
-	type LookupPeriod,
 	encodeRenewal,
-	routeTrafficBody,
+	type LookupPeriod,
 	parseSubject,
 	parseTrafficQuestion,
+	routeTrafficBody,
+	toAnnouncement,
+	toBalancerTurn,
 	turnBody,
 	turnBytesMax,
-	toBalancerTurn,
 	turnWaitMs,
 } from "./consumers/index.ts";
 export { coordinateEndpoints } from "./coordinate.ts";

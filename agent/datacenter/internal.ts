@@ -23,7 +23,9 @@ export function internalEndpoints(server: Server): InternalEndpoints {
 		serviceChanges: (since, options) =>
 			server.read(options, (watchSet) => inSlices(store.serviceChanges(since, watchSet), server.clock)),
 		serviceSummaries: (options) =>
-			server.read(options, (watchSet) => mapResult(inSlices(store.allServices(watchSet), server.clock), summarizeServices)),
+			server.read(options, (watchSet) =>
+				mapResult(inSlices(store.allServices(watchSet), server.clock), summarizeServices),
+			),
 		nodeDump: (options) => server.read(options, (watchSet) => inSlices(store.allNodes(watchSet), server.clock)),
 		nodeSummaries: (options) =>
 			server.read(options, (watchSet) => mapResult(inSlices(store.allNodes(watchSet), server.clock), summarizeNodes)),

@@ -7,6 +7,7 @@ async function start() {
 	const { endpoints, store } = await startServer();
 	const { kv } = endpoints;
 	await kv.keepHistory([{ prefix: "", revisionsMax: 10 }], write);
+
 	return {
 		kv,
 		store,
@@ -32,12 +33,14 @@ describe("a change of several keys", () => {
 		for (const [key, value] of Object.entries({ "a/": "", "a/e/": "", "a/1": "x", "a/2": "y", "b/1": "x" })) {
 			await set(key, value, key === "a/2" ? 2n ** 64n - 1n : 5n);
 		}
+
 		await set("b/2", "other");
 		const before = await all();
 		const expected = { created: ["b/", "b/e/"], changed: ["b/2"], equal: ["b/1"], deleted: [] };
 		expect(await change(copy, true)).toEqual({ index: 0, ...expected });
 		expect(await codeOf(change(copy))).toBe("KV_CONFLICT");
 		expect(await all()).toEqual(before);
+
 		const { index, ...changed } = await change({ ...copy, overwrites: true });
 		expect(changed).toEqual(expected);
 		for (const key of ["b/", "b/e/", "b/2"]) expect(store.kvGet(key).value?.modifyIndex).toBe(index);
@@ -58,6 +61,7 @@ describe("a change of several keys", () => {
 			created: ["c"],
 			deleted: ["a/1"],
 		});
+
 		await change(move);
 		expect(await all()).toEqual({ c: "a/1 0", "b/b/1": "a/b/1 0", "b/b/b/1": "a/b/b/1 0" });
 	});

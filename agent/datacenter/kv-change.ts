@@ -1,6 +1,12 @@
 import type { Clock } from "../../lib/env/index.ts";
 import { DiscoError, errorCode } from "../../lib/errors.ts";
-import { type KvChange, type KvChanged, type KvChangeOptions, createWriteOrigin, type Server } from "../endpoints/index.ts";
+import {
+	createWriteOrigin,
+	type KvChange,
+	type KvChanged,
+	type KvChangeOptions,
+	type Server,
+} from "../endpoints/index.ts";
 import { planChange } from "./kv-plan.ts";
 
 /**

@@ -52,14 +52,17 @@ describe("a page of keys", () => {
 			["app/long", `${"x".repeat(5_000)} smtp host ${"y".repeat(5_000)}`],
 			["other/smtp", "host"],
 		]);
+
 		expect(formatPage(await page({ search: "smtp" }))).toEqual(["app/mail/SMTP-host", "other/smtp"]);
 		expect(formatPage(await page({ prefix: "app/", search: " host  Smtp " }))).toEqual(["app/mail/SMTP-host"]);
 		const { entries } = await page({ search: "smtp host", inValues: true });
 		expect(formatPage({ entries })).toEqual(["app/long", "app/mail/SMTP-host", "app/web.yaml", "other/smtp"]);
+
 		const lines = entries.map((entry) => ("line" in entry ? entry.line : undefined));
 		expect(lines[0]).toMatch(/^x+ smtp host y+$/);
 		expect(lines[0]?.length).toBeLessThanOrEqual(200);
 		expect(lines.slice(1)).toEqual([undefined, "host: smtp.example.com", "host"]);
+
 		const first = await page({ search: "smtp", limit: 1 });
 		expect(formatPage(first)).toEqual(["app/mail/SMTP-host"]);
 		expect(formatPage(await page({ search: "smtp", after: first.next ?? "" }))).toEqual(["other/smtp"]);

@@ -191,7 +191,8 @@ function previousStates(
 		const { key } = revision;
 		const revisions = store.kvHistory(key).value;
 		const at = revisions.indexOf(revision);
-		if (at < revisions.length - 1) throw undoImpossible(`key ${key} was written again at index ${revisions.at(-1)?.index}`);
+		if (at < revisions.length - 1)
+			throw undoImpossible(`key ${key} was written again at index ${revisions.at(-1)?.index}`);
 
 		const before = revisions[at - 1];
 		const record = store.kvGet(key).value;

@@ -1,6 +1,12 @@
 import { inSlices } from "../../lib/async/in-slices.ts";
 import type { Clock } from "../../lib/env/index.ts";
-import { type KvEndpoints, type Leadership, createWriteOrigin, requireLeadership, type Server } from "../endpoints/index.ts";
+import {
+	createWriteOrigin,
+	type KvEndpoints,
+	type Leadership,
+	requireLeadership,
+	type Server,
+} from "../endpoints/index.ts";
 import type { KvHistoryRule } from "../state/index.ts";
 import { changeKeys } from "./kv-change.ts";
 import { buildKvPage } from "./kv-page.ts";

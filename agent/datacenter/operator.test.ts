@@ -47,11 +47,13 @@ describe("a key's history", () => {
 			kv.write({ operation: "set", key, value: bytes(value), flags: 0n }, write);
 		await set("app/a", "before");
 		await kv.keepHistory([{ prefix: "app/", revisionsMax: 3 }], write);
+
 		for (const value of ["1", "2", "2", "3"]) {
 			await clock.advanceAsync(1_000);
 			await set("app/a", value);
 			await set("other", value);
 		}
+
 		await kv.write({ operation: "delete-tree", prefix: "app/" }, write);
 		const { value } = await kv.history("app/a", read);
 		expect(

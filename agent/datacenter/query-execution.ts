@@ -10,7 +10,10 @@ import { sortNear } from "./near.ts";
 const nearestCount = 10;
 
 /** Returns the instances that match the query, in the order given. */
-export function filterQueryInstances(query: QueryService, instances: readonly InstanceRecord[]): Steps<InstanceRecord[]> {
+export function filterQueryInstances(
+	query: QueryService,
+	instances: readonly InstanceRecord[],
+): Steps<InstanceRecord[]> {
 	const ignored = new Set(query.ignoreCheckIds ?? []);
 	const tags = (query.tags ?? []).map((tag) => tag.toLowerCase());
 	const wanted = tags.filter((tag) => !tag.startsWith("!"));
@@ -51,7 +54,9 @@ export function orderInstances(
 	if (near === "") return shuffled;
 
 	const sorted = [...sortNear(shuffled, ({ node }) => node.node, near, options.coordinatesOf)];
-	const localIndex = sorted.slice(0, nearestCount).findIndex(({ node }) => node.node.toLowerCase() === near.toLowerCase());
+	const localIndex = sorted
+		.slice(0, nearestCount)
+		.findIndex(({ node }) => node.node.toLowerCase() === near.toLowerCase());
 	if (localIndex > 0) sorted.unshift(...sorted.splice(localIndex, 1));
 	return sorted;
 }

@@ -34,6 +34,7 @@ async function withWeb() {
 		["n2", ["blue", "v1"], "warning"],
 		["n3", ["v1"], "critical"],
 	];
+
 	for (const [node, tags, status] of instances)
 		await parts.endpoints.catalog.register(
 			registration(node, {
@@ -44,6 +45,7 @@ async function withWeb() {
 			}),
 			write,
 		);
+
 	const nodesOf = async (idOrName: string, from: QuerySource = source) =>
 		(await parts.endpoints.query.execute(idOrName, from, read)).value?.instances.map(({ node }) => node.node);
 	return { ...parts, nodesOf };
@@ -69,6 +71,7 @@ describe("a prepared query", () => {
 	it("gives the nearest first, the node itself at the very front, and no more than wanted", async () => {
 		const { endpoints, clock, nodesOf } = await withWeb();
 		await endpoints.query.create(query("q", { ignoreCheckIds: ["c"] }), write);
+
 		for (const [node, at] of [
 			["n1", 0],
 			["n2", 5],
@@ -78,6 +81,7 @@ describe("a prepared query", () => {
 				{ node, segment: "", coordinate: { vec: [at, 0, 0, 0, 0, 0, 0, 0], error: 1, adjustment: 0, height: 0 } },
 				write,
 			);
+
 		expect((await endpoints.coordinate.nodes(read)).value).toEqual([]);
 		await clock.advanceAsync(1_000);
 		expect((await endpoints.coordinate.nodes(read)).value).toHaveLength(3);

@@ -19,7 +19,8 @@ export function instanceSelector(selections: Selections, criteria: InstanceCrite
 	const passing = criteria.passing ?? false;
 	if (tags.length === 0 && nodeMeta.length === 0 && !passing) return (result) => result;
 
-	const selectionKey = tags.length === 0 && nodeMeta.length === 0 ? "passing" : JSON.stringify([tags, nodeMeta, passing]);
+	const selectionKey =
+		tags.length === 0 && nodeMeta.length === 0 ? "passing" : JSON.stringify([tags, nodeMeta, passing]);
 	const keep = ({ node, service, checks }: InstanceRecord) =>
 		(tags.length === 0 || hasTags(service.tags ?? [], tags)) &&
 		nodeMeta.every(([name, value]) => node.meta?.[name] === value) &&

@@ -26,10 +26,12 @@ async function withSession(fields: Partial<SessionRequest> = {}) {
 		}),
 		write,
 	);
+
 	const id = await session.create({ ...wanted, ...fields }, write);
 	const lock = (by: string) =>
 		kv.write({ operation: "lock", key: "l", value: bytes("v"), flags: 0n, session: by }, write);
 	await lock(id);
+
 	const critical = (checkId: string, serviceId = "") =>
 		catalog.register(registration("a", { checks: [checkContent(checkId, { serviceId, status: "critical" })] }), write);
 	return { ...parts, id, lock, critical };
@@ -70,18 +72,22 @@ describe("a session ends", () => {
 		const held = (await endpoints.kv.get("l", read)).value;
 		await end(parts);
 		expect((await endpoints.session.get(id, read)).value).toBeUndefined();
+
 		const freed = (await endpoints.kv.get("l", read)).value;
 		expect(freed).toMatchObject({ lockIndex: 1 });
 		expect(freed?.session).toBeUndefined();
 		expect(freed?.modifyIndex).toBeGreaterThan(held?.modifyIndex ?? 0);
+
 		await endpoints.catalog.register(registration("b"), write);
 		const other = await endpoints.session.create({ ...wanted, node: "b", nodeChecks: [] }, write);
 		expect(await lock(other)).toBe(false);
+
 		const asTxn = await endpoints.txn.run(
 			[{ kind: "kv", verb: "lock", key: "l", value: bytes(""), flags: 0n, index: 0, session: other }],
 			read,
 		);
 		expect(asTxn.errors).toEqual([{ operation: 0, what: `failed to lock key "l" due to lock delay` }]);
+
 		await clock.advanceAsync(2_000);
 		expect(await lock(other)).toBe(true);
 	});

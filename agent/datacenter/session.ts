@@ -4,8 +4,8 @@ import { uuid } from "../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import {
-	type Leadership,
 	createWriteOrigin,
+	type Leadership,
 	requireLeadership,
 	type Server,
 	type SessionEndpoints,

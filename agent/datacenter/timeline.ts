@@ -1,7 +1,13 @@
 import type { Clock } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
-import { type Leadership, createWriteOrigin, type Server, type ServerPool, type TimelineEndpoints } from "../endpoints/index.ts";
+import {
+	createWriteOrigin,
+	type Leadership,
+	type Server,
+	type ServerPool,
+	type TimelineEndpoints,
+} from "../endpoints/index.ts";
 
 interface TimelineDependencies {
 	readonly clock: Clock;

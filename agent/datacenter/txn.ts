@@ -1,7 +1,7 @@
 import type { Clock } from "../../lib/env/index.ts";
 import {
-	type Leadership,
 	createWriteOrigin,
+	type Leadership,
 	requireLeadership,
 	type Server,
 	type TxnEndpoints,
@@ -25,7 +25,11 @@ export function txnEndpoints(
 	const { store } = server;
 
 	async function write(operations: readonly TxnOperation[], options: WriteOptions): Promise<TxnOutcome> {
-		const { result } = await server.apply(options, { kind: "txn", operations, origin: createWriteOrigin(options, deps.clock) });
+		const { result } = await server.apply(options, {
+			kind: "txn",
+			operations,
+			origin: createWriteOrigin(options, deps.clock),
+		});
 		return result.txn ?? { results: [], errors: [] };
 	}
 

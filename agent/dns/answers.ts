@@ -73,7 +73,9 @@ export function namesToFollow(instances: readonly InstanceRecord[], context: Ans
 	const addresses = instances.map((instance) => resolveInstanceAddress(instance, context));
 	const names = addresses.flatMap((resolved) => (resolved.kind === "name" ? [resolved.name] : []));
 	if (context.type === recordType.SRV) return [...new Set(names)];
-	const hasAddress = addresses.some((resolved) => resolved.kind === "address" && matchesQuestionType(resolved.address, context.type));
+	const hasAddress = addresses.some(
+		(resolved) => resolved.kind === "address" && matchesQuestionType(resolved.address, context.type),
+	);
 	return hasAddress ? [] : names.slice(0, 1);
 }
 
@@ -136,7 +138,8 @@ export function serviceSrvAnswers(
 		if (content === undefined) continue;
 
 		answers.push({ owner: context.owner, ttlSeconds: context.ttlSeconds, data: content });
-		if (resolved.kind === "address") additional.push(addressRecord(content.target, resolved.address, context.ttlSeconds));
+		if (resolved.kind === "address")
+			additional.push(addressRecord(content.target, resolved.address, context.ttlSeconds));
 		else if (resolved.kind === "name") additional.push(...followedRecords(resolved.name, context, followed));
 		if (context.options.additionalNodeMetaTxt) additional.push(...metaRecords(nodeName, node.meta, context.ttlSeconds));
 	}
@@ -152,7 +155,8 @@ export function nodeAnswers(node: NodeRecord, context: AnswerContext, alias: rea
 	const { owner, type } = context;
 	const records = type === recordType.TXT ? [] : nodeAddressAnswers(node, context, alias);
 	const wantsMeta = type === recordType.ANY || type === recordType.TXT;
-	const meta = wantsMeta || context.options.additionalNodeMetaTxt ? metaRecords(owner, node.meta, context.ttlSeconds) : [];
+	const meta =
+		wantsMeta || context.options.additionalNodeMetaTxt ? metaRecords(owner, node.meta, context.ttlSeconds) : [];
 	return wantsMeta ? { answers: [...records, ...meta], additional: [] } : { answers: records, additional: meta };
 }
 

@@ -212,6 +212,7 @@ describe("an error in one answer", () => {
 						: health.service(name, read),
 			},
 		};
+
 		respond = responder({ endpoints: broken });
 		for (let time = 0; time < 50; time++) {
 			const [bad, good] = await Promise.all([
@@ -220,6 +221,7 @@ describe("an error in one answer", () => {
 			]);
 			expect([bad.rcode, good.texts]).toEqual(["SERVFAIL", ["10.0.0.8"]]);
 		}
+
 		expect(lines).toHaveLength(1);
 		clock.advance(10_000);
 		await ask("broken.service.consul", "A");

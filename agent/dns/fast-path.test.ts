@@ -73,6 +73,7 @@ describe("the fast path", () => {
 	it("returns the same bytes as the general path, given the same random numbers", async () => {
 		let answered = 0;
 		let asked = 0;
+
 		await fc.assert(
 			fc.asyncProperty(cases, async (given) => {
 				const { fast, general } = bothAnswers(given);
@@ -85,6 +86,7 @@ describe("the fast path", () => {
 			}),
 			{ numRuns: process.env["DISCO_EXPLORE"] === undefined ? 120 : 300 },
 		);
+
 		// The general path answers the rest, which are mostly names without records of the requested type.
 		expect(answered / asked).toBeGreaterThan(0.4);
 	});
@@ -122,17 +124,21 @@ describe("the fast path", () => {
 		let options = defaultDnsConfig;
 		catalog.node("n1", "10.0.0.1");
 		catalog.service("n1", { service: "web", port: 80 });
+
 		const parts = createDependencies(catalog, () => options, 1);
 		const fast = createFastPath(parts);
 		const packet = encodeQuestion({ name: "web.service.consul", type: 1, transport: "udp", edns: undefined, flags: 0 });
 		expect(fast(packet, "udp")).toBeUndefined();
+
 		const address = () => fast(packet, "udp")?.subarray(-4).join(".");
 		expect(address()).toBe("10.0.0.1");
 		catalog.node("n1", "10.0.0.2");
 		expect(address()).toBe("10.0.0.2");
+
 		options = { ...options, serviceTtlMs: { web: 9_000 } };
 		expect(fast(packet, "udp")).toBeUndefined();
 		expect(fast(packet, "udp")?.subarray(-10, -6).readUInt32BE(0)).toBe(9);
+
 		catalog.removeNode("n1");
 		expect(fast(packet, "udp")).toBeUndefined();
 	});
@@ -141,13 +147,16 @@ describe("the fast path", () => {
 		const catalog = createTestCatalog();
 		catalog.node("n1", "10.0.0.1");
 		catalog.service("n1", { service: "web", port: 80 });
+
 		const parts = createDependencies(catalog, () => defaultDnsConfig, 1);
 		const consumers = new ConsumerLog(parts.clock, "n1");
 		const fast = createFastPath({ ...parts, consumers });
 		const packet = encodeQuestion({ name: "Web.service.consul", type: 1, transport: "udp", edns: undefined, flags: 0 });
+
 		const askAll = () => {
 			for (const client of ["10.0.0.7", "10.0.0.8", "10.0.0.7", "10.0.0.7"]) fast(packet, "udp", client);
 		};
+
 		fast(packet, "udp", "10.0.0.7");
 		askAll();
 		const seen = () => consumers.report().Clients.map(({ Address, LastSeenMs }) => [Address, LastSeenMs]);
@@ -156,9 +165,11 @@ describe("the fast path", () => {
 			["10.0.0.7", firstMs],
 			["10.0.0.8", firstMs],
 		]);
+
 		await parts.clock.advanceAsync(10_000);
 		askAll();
 		expect(seen()).toContainEqual(["10.0.0.7", firstMs]);
+
 		consumers.prune();
 		askAll();
 		expect(seen()).toEqual([
@@ -199,6 +210,7 @@ function buildCatalog({ seed, nodes, instances, withAddress, withMeta, longNames
 	const upTo = (count: number) => Math.floor(random.next() * count);
 	const catalog = createTestCatalog();
 	const nodeName = (number: number) => (longNames ? `Node-${"x".repeat(number % 50)}-${number}` : `n${number}`);
+
 	for (let number = 0; number < nodes; number++) {
 		const address = number % 7 === 6 ? `2001:db8::${number}` : `10.0.${number >> 8}.${number & 255}`;
 		const meta =
@@ -208,6 +220,7 @@ function buildCatalog({ seed, nodes, instances, withAddress, withMeta, longNames
 		catalog.node(nodeName(number), address, { meta });
 		if (upTo(10) === 0) catalog.check(nodeName(number), "warning");
 	}
+
 	for (let number = 0; number < instances; number++) {
 		const node = nodeName(upTo(nodes));
 		const ownAddress = upTo(100) < withAddress;
@@ -216,6 +229,7 @@ function buildCatalog({ seed, nodes, instances, withAddress, withMeta, longNames
 		catalog.service(node, { id, service: "web", address, port: upTo(5), tags: number % 2 === 0 ? ["v1"] : [] });
 		if (upTo(10) === 0) catalog.check(node, upTo(2) === 0 ? "critical" : "warning", { id, name: "web" });
 	}
+
 	return catalog;
 }
 

@@ -12,7 +12,7 @@ import {
 	writeAnswer,
 } from "./fast-answer.ts";
 import { headerBytes } from "./message.ts";
-import { parseName, matchZone } from "./name.ts";
+import { matchZone, parseName } from "./name.ts";
 import { type PreparedAnswers, prepareAnswers } from "./prepared-answers.ts";
 import { recordType } from "./records.ts";
 import type { Transport } from "./recursor.ts";
@@ -160,14 +160,20 @@ export function createFastPath(deps: ResponderDependencies): FastPath {
 
 		const write = (chosen: ReturnType<typeof chooseRecords>, additional: Additional) => {
 			const isTruncated = chosen.length < total && options.enableTruncate;
-			return writeAnswer(isTruncated ? { ...question, flags: question.flags | flagTruncated } : question, chosen, additional);
+			return writeAnswer(
+				isTruncated ? { ...question, flags: question.flags | flagTruncated } : question,
+				chosen,
+				additional,
+			);
 		};
 
 		if (limits.isPlain && total > udpAnswersMax(options.udpAnswerLimit)) {
 			const countMax = udpAnswersMax(options.udpAnswerLimit);
 			if (countMax === 0) return undefined;
 			const chosen = chooseRecords(prepared, countMax, deps.random);
-			return uncompressedAnswerBytes(question, chosen, "matching") <= limits.plainMax ? write(chosen, "matching") : undefined;
+			return uncompressedAnswerBytes(question, chosen, "matching") <= limits.plainMax
+				? write(chosen, "matching")
+				: undefined;
 		}
 
 		const countMax = answersMaxFor(transport, isSrv);

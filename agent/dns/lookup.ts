@@ -3,11 +3,13 @@ import type { Random } from "../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../lib/errors.ts";
 import type { DnsConfig } from "../config/index.ts";
 import type { Endpoints, InstanceRecord, NodeRecord, ReadOptions } from "../endpoints/index.ts";
+import { otherServiceNames, type ServiceCandidate, unicodeName } from "./alternative-names.ts";
 import {
 	type AnswerContext,
 	addressKey,
 	encodedAddressAnswers,
 	type FollowedNames,
+	instanceWeight,
 	isServed,
 	nameserverNames,
 	namesToFollow,
@@ -17,12 +19,10 @@ import {
 	serviceSrvAnswers,
 	serviceTtlSeconds,
 	ttlSeconds,
-	instanceWeight,
 } from "./answers.ts";
 import { drawAll, drawWeighted } from "./draw.ts";
 import type { ReportLeftOut } from "./left-out.ts";
-import { type NameQuery, parseName, type ZoneName, matchZone } from "./name.ts";
-import { otherServiceNames, type ServiceCandidate, unicodeName } from "./alternative-names.ts";
+import { matchZone, type NameQuery, parseName, type ZoneName } from "./name.ts";
 import type { PreparedQueries } from "./prepared-queries.ts";
 import { type DnsRecord, isEncodableName, recordType } from "./records.ts";
 
@@ -138,7 +138,9 @@ async function lookUpService(
 	const ttl = effectiveTtl(serviceTtlSeconds(service, options.serviceTtlMs), isStale);
 
 	const weighted = options.weightedAnswers && partial.type !== recordType.SRV;
-	const shuffled = weighted ? drawWeighted(instances, instanceWeight, context.random) : drawAll(instances, context.random);
+	const shuffled = weighted
+		? drawWeighted(instances, instanceWeight, context.random)
+		: drawAll(instances, context.random);
 	const found = await answerWithInstances(shuffled, { ...partial, ttlSeconds: ttl }, context, depth);
 
 	if (value.length > 0 && isLocalDatacenter(query, context)) context.onUse({ Kind: "service", Name: service });

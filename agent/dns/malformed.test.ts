@@ -107,6 +107,7 @@ describe("malformed packets", () => {
 		const random = fakeRandom(Number(process.env["PROPERTY_SEED"] ?? 53));
 		const recorded = recordedPackets();
 		expect(recorded.length).toBeGreaterThan(300);
+
 		let answered = 0;
 		for (let number = 0; number < packets; number++) {
 			const pick = () => Buffer.from(recorded[between(random, 0, recorded.length - 1)] as Buffer);
@@ -130,6 +131,7 @@ describe("malformed packets", () => {
 				throw new Error(`${asked.toString("hex")} was answered with ${reply.toString("hex")}`);
 			}
 		}
+
 		expect(answered).toBeGreaterThan(packets / 4);
 		expect(lines.filter((line) => !line.includes("lookup failed"))).toEqual([]);
 	});

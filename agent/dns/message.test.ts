@@ -5,9 +5,9 @@ import {
 	decodeQuery,
 	encodedBytes,
 	encodeResponse,
-	uncompressedBytes,
 	type QueryMessage,
 	type ResponseMessage,
+	uncompressedBytes,
 } from "./message.ts";
 import { type DnsRecord, recordType, responseCode } from "./records.ts";
 

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { parseName, matchZone } from "./name.ts";
+import { matchZone, parseName } from "./name.ts";
 import { recordType } from "./records.ts";
 
 const A = recordType.A;

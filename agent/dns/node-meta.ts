@@ -14,7 +14,9 @@ const textBytesMax = 255;
  */
 export function nodeMetaTexts(meta: StringMap): readonly (readonly Uint8Array[])[] {
 	return Object.entries(meta).map(([key, value]) =>
-		splitIntoChunks(Buffer.from(key.toLowerCase().startsWith(rawPrefix) ? value : `${quoteKey(key)}=${quoteValue(value)}`)),
+		splitIntoChunks(
+			Buffer.from(key.toLowerCase().startsWith(rawPrefix) ? value : `${quoteKey(key)}=${quoteValue(value)}`),
+		),
 	);
 }
 

@@ -3,8 +3,8 @@ import type { InstanceRecord, NodeRecord } from "../endpoints/index.ts";
 import {
 	type AnswerContext,
 	matchesQuestionType,
-	resolveInstanceAddress,
 	reportInstance,
+	resolveInstanceAddress,
 	type SrvContent,
 	srvContent,
 	srvKey,
@@ -193,7 +193,11 @@ function srvRecord({ priority, weight, port, target }: SrvContent, context: Answ
 	numbers.writeUInt16BE(weight, 2);
 	numbers.writeUInt16BE(port, 4);
 	const content = Buffer.concat([numbers, ...labels, Buffer.from([0])]);
-	return Buffer.concat([questionPointerBytes, fixedFields(recordType.SRV, context.ttlSeconds, content.length), content]);
+	return Buffer.concat([
+		questionPointerBytes,
+		fixedFields(recordType.SRV, context.ttlSeconds, content.length),
+		content,
+	]);
 }
 
 function labelBytes(label: string): Buffer {

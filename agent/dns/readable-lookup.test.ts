@@ -1,7 +1,7 @@
 import { beforeEach, expect, it } from "vitest";
 import { FakeClock, fakeRandom } from "../../lib/env/testing/index.ts";
 import { silentLogger } from "../../lib/log/index.ts";
-import { type ReadableLookup, createReadableLookup } from "./readable-lookup.ts";
+import { createReadableLookup, type ReadableLookup } from "./readable-lookup.ts";
 import { defaultDnsConfig } from "./testing/default-config.ts";
 import { createTestCatalog, type TestCatalog } from "./testing/test-catalog.ts";
 

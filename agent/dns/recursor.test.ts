@@ -32,6 +32,7 @@ async function upstream(script: Script): Promise<Upstream> {
 		asked.push(`${transport} ${decode(packet).questions?.[0]?.name}`);
 		return [script(packet, transport) ?? []].flat();
 	};
+
 	const tcp = createServer((socket) => {
 		socket.on("error", () => undefined);
 		socket.on("data", (chunk: Buffer) => {
@@ -42,19 +43,24 @@ async function upstream(script: Script): Promise<Upstream> {
 			}
 		});
 	});
+
 	tcp.listen(0, host);
 	await once(tcp, "listening");
 	const { port } = tcp.address() as AddressInfo;
 	const udp = createSocket("udp4");
+
 	udp.on("message", (packet, from) => {
 		for (const reply of answer(packet, "udp")) udp.send(reply, from.port, from.address);
 	});
+
 	udp.bind(port, host);
 	await once(udp, "listening");
+
 	closers.push(() => {
 		udp.close();
 		tcp.close();
 	});
+
 	return { address: { host, port }, asked };
 }
 

@@ -70,6 +70,7 @@ async function ask(
 		additionals: edns === undefined ? [] : [opt],
 	});
 	const reply = await responder(parts)(packet, transport);
+
 	if (reply === undefined) throw new Error("no reply");
 	return decode(reply) as Reply;
 }
@@ -411,6 +412,7 @@ it("survives 20,000 broken packets: no throw, never another's id, never a stall"
 		),
 	);
 	let answered = 0;
+
 	for (let round = 0; round < 20_000; round++) {
 		let packet = Buffer.from(seeds[round % seeds.length] ?? "");
 		for (let change = between(random, 1, 4); change > 0; change--) {
@@ -426,5 +428,6 @@ it("survives 20,000 broken packets: no throw, never another's id, never a stall"
 		if (reply.readUInt16BE(0) !== packet.readUInt16BE(0)) throw new Error(`another id for ${packet.toString("hex")}`);
 		if ((reply.readUInt16BE(2) & 0x8000) === 0) throw new Error(`no answer for ${packet.toString("hex")}`);
 	}
+
 	expect(answered).toBeGreaterThan(5000);
 });

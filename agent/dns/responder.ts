@@ -6,11 +6,11 @@ import { createFastPath } from "./fast-path.ts";
 import { createLeftOutLog } from "./left-out.ts";
 import { type LookupContext, lookUp, lookUpNameservers, lookUpReverse, type Nameservers } from "./lookup.ts";
 import { decodeQuery, encodeResponse, type QueryMessage, type ResponseMessage } from "./message.ts";
-import { type ZoneName, matchZone } from "./name.ts";
+import { matchZone, type ZoneName } from "./name.ts";
 import { type DnsRecord, recordType, responseCode } from "./records.ts";
 import { createRecursor, type Transport } from "./recursor.ts";
 import type { ResponderDependencies } from "./responder-dependencies.ts";
-import { parseReverseName, isReverseName } from "./reverse.ts";
+import { isReverseName, parseReverseName } from "./reverse.ts";
 import { fitResponse } from "./truncate.ts";
 
 /** The reply, or undefined to send none. */
@@ -71,7 +71,11 @@ export function createGeneralResponder(deps: ResponderDependencies): Responder {
 		const relayed = await recursor.relay(packet, query, transport);
 		if (relayed !== undefined) return options.disableCompression ? relayed : compressNames(relayed);
 
-		const failed = { ...emptyResponse(query, responseCode.SERVFAIL), recursionAvailable: true, ...ednsField(query, true) };
+		const failed = {
+			...emptyResponse(query, responseCode.SERVFAIL),
+			recursionAvailable: true,
+			...ednsField(query, true),
+		};
 		return encodeResponse(failed, !options.disableCompression);
 	}
 
@@ -122,7 +126,14 @@ export function createGeneralResponder(deps: ResponderDependencies): Responder {
 
 				const authority = kind === "no-name" || kind === "no-data" ? [soaRecordFor(query, context)] : [];
 				const code = kind === "no-name" ? responseCode.NXDOMAIN : kind === "failed" ? responseCode.SERVFAIL : base.code;
-				return { ...base, code, answers, authority, additional, ...ednsField(query, found.subnetIsGlobal, found.isStale) };
+				return {
+					...base,
+					code,
+					answers,
+					authority,
+					additional,
+					...ednsField(query, found.subnetIsGlobal, found.isStale),
+				};
 			}
 		}
 	}

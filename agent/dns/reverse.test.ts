@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { formatIpAddress, parseIpAddress } from "../../lib/net/ip-address.ts";
-import { parseReverseName, isReverseName } from "./reverse.ts";
+import { isReverseName, parseReverseName } from "./reverse.ts";
 
 it.each([
 	["1.2.3.10.in-addr.arpa", true],

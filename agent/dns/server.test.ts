@@ -113,14 +113,17 @@ describe("TCP", () => {
 		const first = answers(socket, 1);
 		socket.write(Buffer.concat([framed(question(9)), bytes]));
 		expect(await first).toEqual([9]);
+
 		const closed = once(socket, "close");
 		clock.advance(7999);
+
 		// The connection is still open and answers.
 		if (bytes.length === 0) {
 			const second = answers(socket, 1);
 			socket.write(framed(question(10)));
 			expect(await second).toEqual([10]);
 		}
+
 		clock.advance(8001);
 		await closed;
 	});
@@ -128,10 +131,12 @@ describe("TCP", () => {
 	it("closes a connection that asks and never reads, and holds little for it", async () => {
 		const reply = Buffer.alloc(4000);
 		let asked = 0;
+
 		const service = createTcpService(() => {
 			asked++;
 			return Promise.resolve(reply);
 		}, clock);
+
 		service.server.listen(0, host);
 		await once(service.server, "listening");
 		const socket = connect({ host, port: (service.server.address() as { port: number }).port });
@@ -139,14 +144,17 @@ describe("TCP", () => {
 		opened.push(socket);
 		await once(socket, "connect");
 		socket.pause();
+
 		const questions = 100_000;
 		socket.write(Buffer.concat(Array.from({ length: questions }, () => framed(question(1)))));
 		const connections = () =>
 			new Promise<number>((resolve) => service.server.getConnections((_error, count) => resolve(count)));
+
 		while ((await connections()) > 0) {
 			await new Promise((resolve) => setTimeout(resolve, 1));
 			clock.advance(1_000);
 		}
+
 		// The server only fills the socket buffers and its own limit. All answers together would be 400 MB.
 		expect(asked * reply.length).toBeLessThan(40_000_000);
 		service.server.close();
@@ -186,16 +194,19 @@ describe("lifecycle", () => {
 		const free = createServer();
 		free.listen(0, "127.14.0.5");
 		await once(free, "listening");
+
 		const { port: freePort } = free.address() as { port: number };
 		await new Promise((resolve) => free.close(resolve));
 		const second = create([
 			{ host: "127.14.0.5", port: freePort },
 			{ host, port: port() },
 		]);
+
 		await expect(second.start()).rejects.toMatchObject({
 			code: "ADDRESS_IN_USE",
 			message: `DNS: ${host}:${port()} is in use by another program; stop it or choose another port (ports.dns, -dns-port)`,
 		});
+
 		const again = create([{ host: "127.14.0.5", port: freePort }]);
 		await again.start();
 		await again.close();

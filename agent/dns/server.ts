@@ -6,7 +6,7 @@ import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import { admitClients } from "../../lib/node/admit-clients.ts";
 import type { FairQueue } from "../util/fair-queue/index.ts";
 import { type ClientResponder, createGuard } from "./guard.ts";
-import { type ReadableLookup, createReadableLookup } from "./readable-lookup.ts";
+import { createReadableLookup, type ReadableLookup } from "./readable-lookup.ts";
 import { createResponder } from "./responder.ts";
 import type { ResponderDependencies } from "./responder-dependencies.ts";
 import { withStaleAnswers } from "./stale-answers.ts";

@@ -32,6 +32,7 @@ describe("stale_if_error", () => {
 			random: fakeRandom(1),
 			logger: silentLogger,
 		});
+
 		const ask = async (name: string) => {
 			const labels = name.split(".").flatMap((label) => [Buffer.from([label.length]), Buffer.from(label)]);
 			const header = Buffer.from([0, 9, 1, 0, 0, 1, 0, 0, 0, 0, 0, 1]);
@@ -42,6 +43,7 @@ describe("stale_if_error", () => {
 			const errors = (edns?.type === "OPT" ? edns.options : []).map(({ code }) => code);
 			return { code: (rest as unknown as { rcode: string }).rcode, errors, answers };
 		};
+
 		return { stale, ask };
 	}
 
@@ -64,6 +66,7 @@ describe("stale_if_error", () => {
 		let calls = 0;
 		let answer: (() => void) | undefined;
 		const { health } = catalog.endpoints;
+
 		const silent = {
 			...catalog.endpoints,
 			health: {
@@ -77,18 +80,22 @@ describe("stale_if_error", () => {
 				},
 			},
 		};
+
 		const { endpoints } = withStaleAnswers(silent, { clock, staleIfErrorMs: () => hourMs });
 		const read = { datacenter: "", token: "", consistency: "stale", minIndex: 0, maxWaitMs: 0 } as const;
 		const ask = () => endpoints.health.service("web", read);
 		expect((await ask()).knownLeader).toBe(true);
+
 		const first = ask();
 		await clock.advanceAsync(1_799);
 		expect(await Promise.race([first, Promise.resolve("waits")])).toBe("waits");
+
 		await clock.advanceAsync(1);
 		expect((await first).knownLeader).toBe(false);
 		const others = [ask(), ask()];
 		await clock.advanceAsync(100);
 		expect((await Promise.all(others)).map(({ knownLeader }) => knownLeader)).toEqual([false, false]);
+
 		// One lookup for the first question, and one for the two others together.
 		expect(calls).toBe(3);
 		const back = ask();

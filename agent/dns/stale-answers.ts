@@ -97,7 +97,9 @@ export function withStaleAnswers(
 			health: {
 				...health,
 				service: (name, read) =>
-					lookUpOrStale(cacheKey("service", `${name} ${(read.tags ?? []).join(" ")}`, read), () => health.service(name, read)),
+					lookUpOrStale(cacheKey("service", `${name} ${(read.tags ?? []).join(" ")}`, read), () =>
+						health.service(name, read),
+					),
 				...(health.byAddress === undefined
 					? {}
 					: {

@@ -25,6 +25,7 @@ function message(type: number, answers: number, edns?: number, additionalPerAnsw
 		kind: "A",
 		address: Buffer.from([10, 0, index >> 8, index]),
 	});
+
 	return {
 		query,
 		code: responseCode.NOERROR,
@@ -119,6 +120,7 @@ describe("fitResponse", () => {
 		const sizes = fc.integer({ min: 0, max: 65_535 });
 		const types = fc.constantFrom<number>(recordType.A, recordType.SRV);
 		const cases = fc.tuple(types, fc.integer({ min: 1, max: 300 }), fc.option(sizes, { nil: undefined }), fc.boolean());
+
 		fc.assert(
 			fc.property(cases, ([type, count, edns, compress]) => {
 				const response = message(type, count, edns, 2);

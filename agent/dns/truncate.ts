@@ -1,4 +1,4 @@
-import { encodedBytes, messageBytesMax, uncompressedBytes, type ResponseMessage, recordBytes } from "./message.ts";
+import { encodedBytes, messageBytesMax, type ResponseMessage, recordBytes, uncompressedBytes } from "./message.ts";
 import { type DnsRecord, recordType } from "./records.ts";
 
 /** Maximum size of a UDP answer without EDNS (RFC 1035 section 4.2.1). */

@@ -1,10 +1,10 @@
 import { policyHash, roleHash, tokenHash } from "../security/policy/index.ts";
 import type { AclPolicyRecord } from "../state/index.ts";
 import {
-	recordContent,
 	type LinksMessage,
 	type PolicyMessage,
 	type RoleMessage,
+	recordContent,
 	type TokenMessage,
 	tokenMsgpack,
 	withoutHash,

@@ -1,7 +1,10 @@
 import type { AgentAction } from "./endpoints.ts";
 
 /** Returns the shell command that performs the action on the agent's own machine. */
-export function formatActionCommand(program: "consul" | "disco", { kind, serviceId, enable, reason }: AgentAction): string {
+export function formatActionCommand(
+	program: "consul" | "disco",
+	{ kind, serviceId, enable, reason }: AgentAction,
+): string {
 	if (kind === "deregister") return `${program} services deregister ${formatFlag("id", serviceId)}`;
 	return [
 		`${program} maint ${enable ? "-enable" : "-disable"}`,

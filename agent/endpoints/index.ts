@@ -111,7 +111,7 @@ export type {
 	StagedAgent,
 	StageReport,
 } from "./enrollment-endpoints.ts";
-export { datacenterUnknown, consulErrorText } from "./error-texts.ts";
+export { consulErrorText, datacenterUnknown } from "./error-texts.ts";
 export type { Explain, ExplainQuestion } from "./explain.ts";
 export {
 	checkedByServers,

@@ -13,7 +13,11 @@ export interface Leadership {
 /** Fails with `NO_LEADER` if this server is not the leader. */
 export function requireLeadership(leadership: Leadership | undefined): void {
 	if (leadership?.leads() === false)
-		throw new DiscoError("NO_LEADER", "this server is not the leader; send the request to the leader, or try again in a moment", {
-			retryable: true,
-		});
+		throw new DiscoError(
+			"NO_LEADER",
+			"this server is not the leader; send the request to the leader, or try again in a moment",
+			{
+				retryable: true,
+			},
+		);
 }

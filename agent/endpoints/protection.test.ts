@@ -14,6 +14,7 @@ function serviceWith(share: number, ...statuses: readonly Status[]) {
 	let instances: readonly InstanceRecord[] = [];
 	let ageMs = 0;
 	let least = share;
+
 	const protection = createProtection({
 		store: {
 			serviceInstances: () => answerWith(instances),
@@ -28,6 +29,7 @@ function serviceWith(share: number, ...statuses: readonly Status[]) {
 		share: () => least,
 		onChange: (change) => void changes.push(change),
 	});
+
 	const set = async (...next: readonly (Status | "maintenance" | "unconfirmed" | "gone")[]) => {
 		instances = next.flatMap((status, at) => {
 			if (status === "gone") return [];
@@ -39,11 +41,13 @@ function serviceWith(share: number, ...statuses: readonly Status[]) {
 		onServiceChange?.("web");
 		await clock.advanceAsync(1);
 	};
+
 	const shown = () =>
 		protection
 			.shown("Web", instances)
 			.map(({ checks: [check] }) => check?.status)
 			.join(" ");
+
 	return {
 		clock,
 		changes,
@@ -68,13 +72,16 @@ it("keeps the last healthy instances while most fail within a minute, and ends w
 	);
 	await start();
 	await set(...["p", "p", "p", "c", "c", "c", "c"].map(status));
+
 	expect(shown()).toBe("passing passing passing critical critical critical critical");
 	await clock.advanceAsync(20_000);
 	await set(...["c", "c", "c", "c", "c", "c", "w"].map(status));
+
 	// The sixth instance had failed before.
 	expect(shown()).toBe("passing passing passing passing passing critical warning");
 	expect(hasProtectedInstances(protection.shown("web", instances()))).toBe(true);
 	expect(protection.shown("web", instances())).toBe(protection.shown("web", instances()));
+
 	await clock.advanceAsync(3_600_000);
 	expect(shown()).toBe("passing passing passing passing passing critical warning");
 	await set(...["p", "c", "c", "c", "c", "c", "w"].map(status));

@@ -168,7 +168,8 @@ export function hasProtectedInstances(instances: Instances): boolean {
 	// On frozen arrays, indexed loops are several times faster than `some`.
 	for (let at = 0; at < instances.length; at++) {
 		const { checks } = instances[at] as InstanceRecord;
-		for (let each = 0; each < checks.length; each++) if (checks[each]?.output.startsWith(outputPrefix) === true) return true;
+		for (let each = 0; each < checks.length; each++)
+			if (checks[each]?.output.startsWith(outputPrefix) === true) return true;
 	}
 	return false;
 }

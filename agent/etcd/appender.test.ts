@@ -24,6 +24,7 @@ it("continues after an older state from a backup has replaced a batch that was w
 		replica: replica as unknown as Replica<number>,
 		onOutdated: () => undefined,
 	});
+
 	appender.begin(1);
 	for (const count of [1, 2]) {
 		const entry = { type: "command", data: Uint8Array.of(count) } as const;

@@ -11,7 +11,7 @@ import {
 } from "../raft/index.ts";
 import { type Batch, type BatchEntry, batchIdBytes } from "./batch.ts";
 import type { EtcdClient } from "./client/index.ts";
-import { toHex, type Keys } from "./layout.ts";
+import { type Keys, toHex } from "./layout.ts";
 import type { Outcomes, Replica } from "./replica.ts";
 import { writeBatch } from "./write-batch.ts";
 

@@ -163,7 +163,8 @@ export class Election {
 	 */
 	async close(): Promise<void> {
 		this.#isClosed = true;
-		if (this.#currentAttempt !== undefined) await Promise.race([this.#currentAttempt, pause(closeMsMax, this.#options.clock)]);
+		if (this.#currentAttempt !== undefined)
+			await Promise.race([this.#currentAttempt, pause(closeMsMax, this.#options.clock)]);
 		await this.resign();
 	}
 

@@ -19,7 +19,7 @@ import { Appender } from "./appender.ts";
 import type { EtcdClient } from "./client/index.ts";
 import { Election, successorHeadStartMs, type Term } from "./election.ts";
 import { Follower } from "./follower.ts";
-import { type Keys, createKeys, type LeaderRecord } from "./layout.ts";
+import { createKeys, type Keys, type LeaderRecord } from "./layout.ts";
 import { prepareLog } from "./prepare-log.ts";
 import { Replica } from "./replica.ts";
 import { encodeRestore } from "./restore-entry.ts";
@@ -247,7 +247,12 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 	state(): LogState {
 		const { index } = this.#replica.position;
 		const isLeader = this.#established !== undefined && this.#election.term === this.#established;
-		const roleByState = { new: "stopped", running: isLeader ? "leader" : "follower", stopped: "stopped", failed: "failed" };
+		const roleByState = {
+			new: "stopped",
+			running: isLeader ? "leader" : "follower",
+			stopped: "stopped",
+			failed: "failed",
+		};
 
 		return {
 			role: roleByState[this.#role] as LogState["role"],

@@ -1,2 +1,2 @@
 export { type EtcdClient, type EtcdClientOptions, openEtcdClient } from "./client/index.ts";
-export { type EtcdStats, EtcdLog, type EtcdLogOptions, etcdEntryBytesMax } from "./etcd-log.ts";
+export { EtcdLog, type EtcdLogOptions, type EtcdStats, etcdEntryBytesMax } from "./etcd-log.ts";

@@ -12,6 +12,7 @@ function cluster() {
 	const clock = new FakeClock();
 	const etcd = new MemoryEtcd(clock);
 	const random = fakeRandom(1);
+
 	const server = (id: string) => {
 		const machine = new List();
 		const journey: { requestMs: number; answerMs: number } = { requestMs: 1, answerMs: 1 };
@@ -28,6 +29,7 @@ function cluster() {
 			random,
 			logger: silentLogger,
 		});
+
 		/** Proposes a text, and returns a function that reports the outcome. */
 		const propose = (text: string) => {
 			let outcome: unknown = "none";
@@ -37,8 +39,10 @@ function cluster() {
 			);
 			return () => outcome;
 		};
+
 		return { log, machine, journey, propose };
 	};
+
 	return { clock, etcd, server };
 }
 
@@ -105,10 +109,12 @@ describe("a leader whose batch gets no response", () => {
 		const outcome = first.propose("a");
 		await clock.advanceAsync(4_000);
 		expect(second.log.state().role).toBe("leader");
+
 		for (let at = 0; at < 12; at++) {
 			second.propose(String(at));
 			await clock.advanceAsync(50);
 		}
+
 		await clock.advanceAsync(1_500);
 		expect(second.log.state().snapshotIndex).toBeGreaterThan(5);
 		first.journey.answerMs = 1;
@@ -149,20 +155,24 @@ describe("etcd restored from a backup", () => {
 		const { clock, etcd, first, second } = await pair();
 		first.propose("a");
 		await clock.advanceAsync(100);
+
 		const restoreBackup = etcd.backup();
 		const restored = first.log.restore(foreignSnapshot('["x"]', 500));
 		await clock.advanceAsync(1_000);
 		expect(await restored).toBe(501);
 		expect(second.machine.items).toEqual(["x"]);
+
 		restoreBackup();
 		await clock.advanceAsync(5_000);
 		expect([first.machine.items, second.machine.items]).toEqual([["a"], ["a"]]);
+
 		const leader = first.log.state().role === "leader" ? first : second;
 		for (const text of ["b", "c"]) {
 			leader.propose(text);
 			await clock.advanceAsync(1_500);
 		}
 		expect(leader.log.state()).toMatchObject({ role: "leader", appliedIndex: 4, snapshotIndex: 0 });
+
 		leader.propose("d");
 		leader.propose("e");
 		await clock.advanceAsync(1_500);
@@ -177,12 +187,14 @@ describe("a log that lacks a batch", () => {
 			first.propose(text);
 			await clock.advanceAsync(50);
 		}
+
 		etcd.damage("disco/dc1/log/0000000000000003");
 		const late = server("s3");
 		const started = expect(late.log.start()).rejects.toMatchObject({ code: "LOG_CORRUPT" });
 		await clock.advanceAsync(100);
 		await started;
 		expect(late.machine.items).toEqual(["a"]);
+
 		for (const text of ["d", "e", "f"]) first.propose(text);
 		await clock.advanceAsync(1_500);
 		const again = server("s3");
@@ -202,13 +214,16 @@ describe("a log that was deleted from etcd", () => {
 			etcd.client().transact({ success: [{ type: "delete", key: "disco/dc1/", rangeEnd: "disco/dc10" }] }),
 			clock.advanceAsync(10_000),
 		]);
+
 		for (const { log } of [first, second]) {
 			expect(log.state()).toMatchObject({ role: "follower", knownLeader: false });
 			expect(log.leader()).toBeUndefined();
 		}
+
 		const third = server("s3");
 		void third.log.start();
 		await clock.advanceAsync(5_000);
+
 		const leader = [first, second, third].find(({ log }) => log.state().role === "leader");
 		const outcome = leader?.propose("b");
 		await clock.advanceAsync(1_500);

@@ -1,6 +1,6 @@
 import { DiscoError } from "../../lib/errors.ts";
 import type { EtcdClient } from "./client/index.ts";
-import { prefixRangeEnd, type Keys } from "./layout.ts";
+import { type Keys, prefixRangeEnd } from "./layout.ts";
 
 /** Maximum size of a part. etcd rejects requests larger than 1.5 MiB. */
 const partBytesMax = 1024 * 1024;

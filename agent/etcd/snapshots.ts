@@ -6,7 +6,7 @@ import { type ForeignSnapshot, noLeader } from "../raft/index.ts";
 import type { Batch } from "./batch.ts";
 import type { EtcdClient, Operation } from "./client/index.ts";
 import type { Term } from "./election.ts";
-import { encodeRecord, prefixRangeEnd, toHex, type Keys, type SnapshotHead } from "./layout.ts";
+import { encodeRecord, type Keys, prefixRangeEnd, type SnapshotHead, toHex } from "./layout.ts";
 import type { Replica } from "./replica.ts";
 import type { RestoreEntry } from "./restore-entry.ts";
 import { packIntoParts, partTimeoutMs } from "./snapshot-parts.ts";
@@ -145,7 +145,9 @@ export class Snapshots {
 			// Delete the uploaded parts, which etcd allows even when it is out of space. If this fails, the next snapshot
 			// deletes them.
 			const key = keys.parts(name);
-			await client.transact({ success: [{ type: "delete", key, rangeEnd: prefixRangeEnd(key) }] }).catch(() => undefined);
+			await client
+				.transact({ success: [{ type: "delete", key, rangeEnd: prefixRangeEnd(key) }] })
+				.catch(() => undefined);
 			throw error;
 		}
 

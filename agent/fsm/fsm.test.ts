@@ -8,7 +8,7 @@ import {
 	StateStore,
 	type TxnOperation,
 } from "../state/index.ts";
-import { type Command, decodeCommand, encodeCommand, createStateMachine } from "./index.ts";
+import { type Command, createStateMachine, decodeCommand, encodeCommand } from "./index.ts";
 
 const newStore = () => new StateStore({ wakeSlices: () => undefined, hashSecret: String });
 const key = fc.string({ unit: "grapheme", maxLength: 20 });
@@ -249,13 +249,16 @@ describe("the state machine", () => {
 				async (commands, size) => {
 					const store = newStore();
 					const machine = createStateMachine(store);
+
 					commands.forEach((given, at) => {
 						machine.apply(at + 1, encodeCommand(given));
 					});
+
 					machine.apply(1000, set("k", "before"));
 					const snapshot = machine.snapshot();
 					const before = dumpStore(store);
 					machine.apply(1001, set("k", "after"));
+
 					const bytes = Buffer.concat([...snapshot]);
 					const other = newStore();
 					await createStateMachine(other).restore(
@@ -263,6 +266,7 @@ describe("the state machine", () => {
 							bytes.subarray(at * size, (at + 1) * size),
 						),
 					);
+
 					expect(dumpStore(other)).toEqual(before);
 				},
 			),
@@ -286,10 +290,12 @@ describe("the state machine", () => {
 			0,
 		]);
 		const store = newStore();
+
 		await createStateMachine(store).restore([snapshot]);
 		expect(store.sessions().value).toEqual([{ ...session, modifyIndex: 2, nodeChecks: [], serviceChecks: [] }]);
 		expect(store.kvGet("k").value).toMatchObject({ modifyIndex: 5, lockIndex: 1, flags: 9n, session: "s1" });
 		expect(store.preparedQueries()).toEqual({ index: 1, value: [] });
+
 		const [version] = [...createStateMachine(store).snapshot()].map((piece) => piece[0]);
 		expect(version).toBe(2);
 		expect(store.serviceChecks("x")).toEqual({ index: 1, value: [] });
@@ -315,12 +321,14 @@ describe("the state machine", () => {
 			{ kind: "session-create", session: { ...session, nodeChecks: [], serviceChecks: [] } },
 			{ kind: "session-destroy", id: "s1" },
 		];
+
 		for (const command of pairs) {
 			const plain = encodeCommand(command);
 			const timed = encodeCommand({ ...command, origin } as Command);
 			expect(timed.subarray(0, plain.length)).toEqual(plain);
 			expect(timed.length).toBeGreaterThan(plain.length);
 		}
+
 		const leader = encodeCommand({ kind: "leader", node: "n", origin });
 		expect(leader.subarray(0, 4)).toEqual(encodeCommand({ kind: "coordinates", updates: [] }));
 		expect(decodeCommand(leader)).toEqual({ kind: "leader", node: "n", origin });

@@ -174,7 +174,11 @@ function checkGrowth(store: Stored, node: string, check: CheckContent): number {
 	// The store copies the service's name and tags from the service, so keep the stored ones.
 	const serviceFields = check.serviceId === "" ? {} : { serviceName, serviceTags };
 	const isStandardStatus = ["passing", "warning", "critical"].includes(check.status);
-	return recordGrowth(existing, { ...check, ...serviceFields, ...(isStandardStatus ? { status } : {}), node, output }, checkBytes);
+	return recordGrowth(
+		existing,
+		{ ...check, ...serviceFields, ...(isStandardStatus ? { status } : {}), node, output },
+		checkBytes,
+	);
 }
 
 function recordGrowth<Content extends object>(
@@ -182,7 +186,9 @@ function recordGrowth<Content extends object>(
 	content: Content,
 	measure: (content: NoInfer<Content>) => number,
 ): number {
-	return existing === undefined ? measure(content) : Math.max(0, measure({ ...existing, ...content }) - measure(existing));
+	return existing === undefined
+		? measure(content)
+		: Math.max(0, measure({ ...existing, ...content }) - measure(existing));
 }
 
 function sumBy<Item>(items: readonly Item[], measure: (item: Item) => number): number {

@@ -1,5 +1,10 @@
 export { type Command, dataFormat, decodeCommand, encodeCommand } from "./command.ts";
 export { measureSnapshot } from "./growth.ts";
 export { formatMebibytes, StateQuota } from "./quota.ts";
-export { decodeSnapshot, encodeSnapshot, SnapshotEncoder, decodeSnapshotRecords } from "./snapshot-encoding.ts";
-export { type CommandResult, encodeRestoreOptions, type StateStoreMachine, createStateMachine } from "./state-machine.ts";
+export { decodeSnapshot, decodeSnapshotRecords, encodeSnapshot, SnapshotEncoder } from "./snapshot-encoding.ts";
+export {
+	type CommandResult,
+	createStateMachine,
+	encodeRestoreOptions,
+	type StateStoreMachine,
+} from "./state-machine.ts";

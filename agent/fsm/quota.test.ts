@@ -75,6 +75,7 @@ it("refuses only what grows a full state", async () => {
 	await write(register({ service, checks: [check] }));
 	await write(set("a", 100_000));
 	limit.bytes = store.sizeBytes;
+
 	for (const command of [
 		set("b", 0),
 		set("a", 100_001),
@@ -85,6 +86,7 @@ it("refuses only what grows a full state", async () => {
 		register({ checks: [{ ...check, output: "x".repeat(10_000) }] }),
 	])
 		await expect(write(command)).rejects.toMatchObject(full);
+
 	expect(quota.usedShare).toBe(1);
 	for (const command of [
 		register({ service, checks: [{ ...check, status: "critical", output: "x".repeat(4_096) }] }),
@@ -94,6 +96,7 @@ it("refuses only what grows a full state", async () => {
 		set("b"),
 	])
 		expect(await write(command)).toMatchObject({ ok: true, value: true });
+
 	expect(quota.usedShare).toBeLessThan(0.7);
 });
 

@@ -1,7 +1,7 @@
 import { DiscoError, errorCode } from "../../lib/errors.ts";
 import type { StateStore } from "../state/index.ts";
 import type { Command } from "./command.ts";
-import { growthUpperBound, estimateGrowth, isEssentialCommand, measureSnapshot } from "./growth.ts";
+import { estimateGrowth, growthUpperBound, isEssentialCommand, measureSnapshot } from "./growth.ts";
 
 /** Commands that the cluster needs to manage itself may exceed the quota by this fraction. */
 const reserveShare = 0.1;
@@ -117,7 +117,9 @@ export class StateQuota {
 		const sizeBytes = await measureSnapshot(pieces);
 		const quotaBytes = this.#deps.bytesMax();
 		if (sizeBytes <= Math.max(quotaBytes * (1 + reserveShare), this.#deps.store.sizeBytes)) return;
-		throw stateFull(`the snapshot needs ${formatMebibytes(sizeBytes)}, but the state's quota is ${formatMebibytes(quotaBytes)};`);
+		throw stateFull(
+			`the snapshot needs ${formatMebibytes(sizeBytes)}, but the state's quota is ${formatMebibytes(quotaBytes)};`,
+		);
 	}
 
 	#isHistoryTooLarge(): boolean {

@@ -4,12 +4,12 @@
 
 export type {
 	ClusterActions,
+	ComputeVerdict,
 	HttpConfig,
 	HttpListenAddress,
 	HttpServer,
 	HttpServerOptions,
 	HttpTls,
-	ComputeVerdict,
 } from "./handler/options.ts";
 export type { RecordWrite } from "./handler/write-event.ts";
 export { responseFilters, selectorFilter } from "./response-filters.ts";

@@ -26,6 +26,7 @@ describe("log and metrics", () => {
 		let write: (line: string) => void = () => {};
 		const logger = createLogger({ level: "debug", clock: nodeClock, write: (line) => write(line) });
 		const { base } = await agent({}, { logger });
+
 		const requestAndReadLog = async (path: string) => {
 			const line = new Promise<string>((resolve) => {
 				write = resolve;
@@ -33,10 +34,12 @@ describe("log and metrics", () => {
 			await (await fetch(base + path)).text();
 			return line;
 		};
+
 		const line = (url: string) =>
 			new RegExp(`\\[DEBUG\\] Request finished: method=GET url=${url} from=127\\.0\\.0\\.1:\\d+ latency=\\S+\n$`);
 		expect(await requestAndReadLog("/v1/kv/a")).toMatch(line("/v1/kv/a"));
 		expect(await requestAndReadLog("/v1/kv/a?x=1&token=secret")).toMatch(line('"/v1/kv/a\\?x=1&token=<hidden>"'));
+
 		// This route has no fast path, so the request passes through node:http.
 		expect(await requestAndReadLog("/v1/agent/self?token=secret")).toMatch(line('"/v1/agent/self\\?token=<hidden>"'));
 		expect(await requestAndReadLog("/v1/kv/a?to%6ben=secret")).not.toContain("secret");
@@ -57,19 +60,23 @@ describe("log and metrics", () => {
 		const options = { metrics, prefix: "disco", gaugeHost: "", prometheus: true };
 		const { base } = await agent({}, { metrics: options });
 		await fetch(`${base}/v1/kv/a/b/c`);
+
 		const text = await (await fetch(`${base}/v1/agent/metrics?format=prometheus`)).text();
 		expect(text).toContain('disco_api_http_count{method="GET",path="v1_kv_"} 1');
 		const hidden = await agent({}, { metrics: { ...options, isShown: (name) => name !== "disco.api.http" } });
 		expect(await (await fetch(`${hidden.base}/v1/agent/metrics?format=prometheus`)).text()).not.toContain("api_http");
+
 		const read = async ({ base }: { readonly base: string }) =>
 			(await fetch(`${base}/v1/agent/metrics?format=openmetrics`)).headers.get("content-type");
 		expect(await read({ base })).toMatch(/^application\/openmetrics-text/);
 		expect(await read(await agent({ compat: true }, { metrics: options }))).toBe("application/json");
+
 		const typeFor = async (accept: string) =>
 			(await fetch(`${base}/v1/agent/metrics`, { headers: { accept } })).headers.get("content-type");
 		for (const accept of ["application/openmetrics-text;version=1.0.0,*/*;q=0.1", "text/plain; version=0.0.4"])
 			expect(await typeFor(accept)).toMatch(/^text\/plain; version=0.0.4/);
 		expect(await typeFor("application/json, text/plain, */*")).toBe("application/json");
+
 		const off = await agent();
 		expect((await fetch(`${off.base}/v1/agent/metrics?format=prometheus`)).status).toBe(415);
 	});
@@ -84,6 +91,7 @@ describe("audit log", () => {
 				return { accessorId: `accessor of ${token}`, permissions: allowAll };
 			},
 		} as unknown as PermissionsSource;
+
 		const { base } = await agent({}, { permissions, audit: (event) => void events.push(event) });
 		const put = async (path: string, headers = {}) =>
 			(await fetch(base + path, { method: "PUT", body: "x", headers: { "user-agent": "test", ...headers } })).text();
@@ -91,6 +99,7 @@ describe("audit log", () => {
 		await put("/v1/kv/a?token=secret", { "x-request-id": "r1" });
 		await (await fetch(`${base}/v1/kv/a`)).text();
 		await put("/v1/agent/force-leave/x", { "x-consul-token": "unknown" });
+
 		await expect.poll(() => events).toHaveLength(2);
 		const request = { remote_addr: expect.stringMatching(/^127\.0\.0\.1:\d+$/), user_agent: "test", operation: "PUT" };
 		expect(events).toMatchObject([
@@ -118,6 +127,7 @@ it("changes the levels of modules at run time", async () => {
 		Modules: { "agent.raft": "debug" },
 	});
 	expect((await put({ Level: "loud" })).status).toBe(400);
+
 	logger.named("agent.raft").debug("shown");
 	expect(lines.join("")).toContain("agent.raft: shown");
 	expect(await (await put({ Level: "error", Modules: { "agent.raft": "" } })).json()).toEqual({

@@ -116,10 +116,12 @@ async function runSchedule(schedule: typeof steps extends fc.Arbitrary<infer Ste
 	const register = (id: string, port: number) =>
 		void agent.registerService(serviceOf(id, port), [], how).catch(() => {});
 	const deregister = (id: string) => void agent.deregisterService(id).catch(() => {});
+
 	const resync = () => {
 		for (const [id, port] of running) register(id, port);
 		for (const id of agent.services().keys()) if (!running.has(id)) deregister(id);
 	};
+
 	for (const step of schedule) {
 		if (step.act === "run") {
 			running.set(step.id, step.port);
@@ -145,12 +147,15 @@ async function runSchedule(schedule: typeof steps extends fc.Arbitrary<infer Ste
 		else await clock.advanceAsync(step.ms);
 		await settle();
 	}
+
 	await clock.advanceAsync(120_000);
 	resync();
 	await clock.advanceAsync(10 * 60_000);
+
 	const found = (await real.catalog.node("n1", read)).value?.services ?? [];
 	const local = [...agent.services().values()];
 	agent.close();
+
 	return {
 		truth: Object.fromEntries(running),
 		agent: Object.fromEntries(local.map(({ content }) => [content.id, content.port])),

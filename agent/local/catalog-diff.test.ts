@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import type { ServiceContent } from "../endpoints/index.ts";
 import { serviceContent } from "../state/testing/records.ts";
-import { isInSync, diffUnit } from "./catalog-diff.ts";
+import { diffUnit, isInSync } from "./catalog-diff.ts";
 
 /**
  * A different value for each field. `later` checks that a field added in the future is compared without any code

@@ -29,6 +29,7 @@ async function setUp() {
 	const store = new StateStore({ wakeSlices: (slice) => setImmediate(slice), hashSecret: String });
 	const log = new MemoryLog({ machine: createStateMachine(store) });
 	await log.start();
+
 	const endpoints = createServerEndpoints({
 		store,
 		log,
@@ -39,6 +40,7 @@ async function setUp() {
 		peerAddresses: () => [],
 	});
 	let failures = 0;
+
 	const unsteady: Endpoints = {
 		...endpoints,
 		catalog: {
@@ -49,14 +51,17 @@ async function setUp() {
 			},
 		},
 	};
+
 	const table = createRegistrationTable();
 	const set = (id: string, output: string) => {
 		const current = checkContent(id, { output });
 		const registered = { kind: "http", content: current } as CheckPlan;
 		table.setCheck({ registered, current, token: "", source: "api" });
 	};
+
 	for (let each = 0; each < 500; each++) set(`c${each}`, "first");
 	let fullReads = 0;
+
 	const sync = createCatalogSync({
 		identity,
 		own: { checks: [] },
@@ -73,8 +78,10 @@ async function setUp() {
 		logger: silentLogger,
 		clusterSize: () => 1,
 	});
+
 	await sync.compare();
 	fullReads = 0;
+
 	return {
 		clock,
 		table,

@@ -132,7 +132,10 @@ export function createCatalogSync(options: CatalogSyncOptions): CatalogSync {
 		const services = node.value?.services ?? [];
 		copyTags(table, services);
 		writer.observeNode(node.value?.node);
-		return finishComparison(groupByUnit(services, checks.value, options.own === undefined), [nodeUnit, ...table.services.keys()]);
+		return finishComparison(groupByUnit(services, checks.value, options.own === undefined), [
+			nodeUnit,
+			...table.services.keys(),
+		]);
 	}
 
 	function endCatchUp(): void {
@@ -247,7 +250,8 @@ function groupByUnit(
 		if (!skipLeaderRecords || service.id !== ownServiceId) ensureUnit(service.id).service = service;
 	}
 	for (const check of checks) {
-		if (!skipLeaderRecords || check.checkId !== gossipCheckId) ensureUnit(check.serviceId).checks.set(check.checkId, check);
+		if (!skipLeaderRecords || check.checkId !== gossipCheckId)
+			ensureUnit(check.serviceId).checks.set(check.checkId, check);
 	}
 	return units;
 }

@@ -1,7 +1,7 @@
 import { errorCode } from "../../lib/errors.ts";
 import type { CheckContent, Endpoints, Locality, NodeRecord, ServiceContent, StringMap } from "../endpoints/index.ts";
 import { type AgentTokens, noAgentTokens } from "./agent-tokens.ts";
-import { type CatalogUnit, isInSync, sameMap, type UnitChanges, diffUnit } from "./catalog-diff.ts";
+import { type CatalogUnit, diffUnit, isInSync, sameMap, type UnitChanges } from "./catalog-diff.ts";
 import type { RegistrationTable } from "./registration-table.ts";
 import { createRegistrationTokens } from "./registration-tokens.ts";
 import { nodeUnit, type OwnRegistrations, wantedUnit } from "./wanted-unit.ts";
@@ -200,8 +200,7 @@ export function createCatalogWriter(options: CatalogWriterOptions): CatalogWrite
 	return {
 		write: (unit, present, checkIds) => withWriteSlot(() => writeChanges(unit, present, checkIds)),
 		differs: (unit, present) =>
-			(unit === nodeUnit && !nodeInSync) ||
-			!isInSync(diffUnit(wantedUnit(table, own, unit), present, mayOutputWait)),
+			(unit === nodeUnit && !nodeInSync) || !isInSync(diffUnit(wantedUnit(table, own, unit), present, mayOutputWait)),
 		observeNode(record) {
 			nodeInSync = record !== undefined && isSameNode(identity, record);
 			isNodeDenied = false;

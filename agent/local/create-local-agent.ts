@@ -9,7 +9,7 @@ import { withoutOldAddresses } from "./old-addresses.ts";
 import { createRegistrationTable, type RegistrationTable } from "./registration-table.ts";
 import { createRegistrations, type Registrations } from "./registrations.ts";
 import { restoreRegistrations } from "./restore.ts";
-import { type ContainerRule, isStored, needsConfirmation, createUnconfirmedCheck } from "./unconfirmed.ts";
+import { type ContainerRule, createUnconfirmedCheck, isStored, needsConfirmation } from "./unconfirmed.ts";
 
 type HealthSettings = "openRunner" | "outputSizeBytesMax" | "discardOutput" | "deregisterAfterMsMin";
 

@@ -138,7 +138,10 @@ describe("local agent", () => {
 		await register(agent, service("api-1"), [plan()], api);
 		expect(await describeCatalog(endpoints)).toEqual({ "": [], "api-1": ["80", "service:api-1=critical"] });
 		await agent.compare();
-		expect(await describeCatalog(endpoints)).toEqual({ "": ["serfHealth=passing"], "api-1": ["80", "service:api-1=critical"] });
+		expect(await describeCatalog(endpoints)).toEqual({
+			"": ["serfHealth=passing"],
+			"api-1": ["80", "service:api-1=critical"],
+		});
 		await agent.deregisterService("api-1");
 		expect(await describeCatalog(endpoints)).toEqual({ "": ["serfHealth=passing"] });
 	});
@@ -220,12 +223,14 @@ describe("local agent", () => {
 		await register(agent, service("s"), [], api);
 		await agent.serviceMaintenance("s", true, "broken disk", "");
 		await agent.serviceMaintenance("s", true, "another", "");
+
 		const id = "_service_maintenance:s";
 		expect(agent.checks().get(id)?.current).toMatchObject({
 			status: "critical",
 			notes: "broken disk",
 			type: "maintenance",
 		});
+
 		await register(agent, service("s"), [plan()], { ...api, replaceExistingChecks: true });
 		expect(agent.checks().has(id)).toBe(true);
 		await agent.serviceMaintenance("s", false, "", "");
@@ -247,9 +252,11 @@ describe("local agent", () => {
 		agent.reportCheck("service:s", "passing", "first");
 		await settle();
 		expect(await output()).toBe("first");
+
 		agent.reportCheck("service:s", "passing", "second");
 		await settle();
 		expect(await output()).toBe("first");
+
 		await clock.advanceAsync(8 * 60_000);
 		expect(await output()).toBe("second");
 		agent.reportCheck("service:s", "critical", "third");
@@ -302,10 +309,12 @@ describe("local agent", () => {
 			const alias = plan({ checkId: id, name: id, type: "alias" }, { kind: "alias", alias: { node, serviceId } });
 			await agent.registerCheck(alias, api);
 		};
+
 		const shows = (id: string) => {
 			const { status, output } = agent.checks().get(id)?.current ?? {};
 			return `${status}: ${output}`;
 		};
+
 		await endpoints.catalog.register(
 			{
 				...identity,
@@ -323,11 +332,13 @@ describe("local agent", () => {
 		await follow("nowhere", "n9");
 		await follow("own", "N1");
 		await clock.advanceAsync(1_000);
+
 		// These messages come from the real Consul 1.14.4.
 		expect(shows("far")).toBe("passing: No checks found.");
 		expect(shows("missing")).toBe("critical: Service none could not be found on node n2");
 		expect(shows("nowhere")).toBe("critical: Node n9 could not be found");
 		expect(shows("own")).toMatch(/^critical: Aliased check "(?:missing|nowhere)" failing: /);
+
 		const check = {
 			...serf,
 			checkId: "w",
@@ -337,9 +348,11 @@ describe("local agent", () => {
 			serviceId: "web",
 		};
 		const change = { ...identity, id: "", node: "n2", address: "10.0.0.2", skipNodeUpdate: true, checks: [check] };
+
 		await endpoints.catalog.register(change, write);
 		await clock.advanceAsync(1_000);
 		expect(shows("far")).toBe('warning: Aliased check "wcheck" failing: meh');
+
 		await agent.deregisterCheck("far");
 		agent.close();
 		await clock.advanceAsync(400_000);
@@ -380,17 +393,21 @@ describe("local agent", () => {
 			...real,
 			catalog: { ...real.catalog, register: (...args) => (leader ? real.catalog.register(...args) : noLeader()) },
 		};
+
 		const agent = await start();
 		let acknowledged = false;
+
 		const done = register(agent, service("s"), [], api).then(() => {
 			acknowledged = true;
 		});
+
 		await clock.advanceAsync(1_900);
 		expect(acknowledged).toBe(false);
 		await clock.advanceAsync(200);
 		await done;
 		leader = true;
 		await clock.advanceAsync(30_000);
+
 		expect(await describeCatalog(real)).toEqual({ "": ["serfHealth=passing"], s: ["80"] });
 	});
 
@@ -471,6 +488,7 @@ describe("local agent", () => {
 		it("returns its address only after it has been confirmed, even without a leader", async () => {
 			const agent = await start({ store, endpoints: needingLeader() });
 			const { health } = agent.withoutOldAddresses(endpoints);
+
 			const ask = async (name: string) => {
 				const response = health.service(name, read).then(
 					({ value }) => value.map((each) => `${each.service.address} ${each.checks.map(({ status }) => status)}`),
@@ -479,14 +497,17 @@ describe("local agent", () => {
 				await clock.advanceAsync(3_000);
 				return response;
 			};
+
 			const confirm = (address: string) =>
 				Promise.all([register(agent, { ...shop, address }, [], api), clock.advanceAsync(3_000)]);
 			expect([await ask("shop"), await ask("vm")]).toEqual(["NO_LEADER", [expect.any(String)]]);
 			expect(health.serviceNow?.("shop", read)).toBeUndefined();
+
 			await confirm("172.17.0.2");
 			expect(await ask("shop")).toEqual(["172.17.0.2 "]);
 			await confirm("172.17.0.3");
 			expect(await ask("shop")).toBe("NO_LEADER");
+
 			hasLeader = true;
 			expect(await ask("shop")).toEqual(["172.17.0.3 passing"]);
 		});
@@ -544,6 +565,7 @@ describe("local agent", () => {
 		const first = await start({ store, scriptChecks: true });
 		await register(first, service("s"), [command, plan({ checkId: "t" })], api);
 		first.close();
+
 		const started: string[] = [];
 		const runner = {
 			start: ({ content }: CheckPlan) => started.push(content.checkId),
@@ -551,6 +573,7 @@ describe("local agent", () => {
 			renew: () => {},
 		};
 		const second = await start({ store, openRunner: () => runner });
+
 		expect(started).toEqual(["t"]);
 		expect(second.checks().get("c")?.current).toMatchObject({
 			status: "critical",
@@ -641,6 +664,7 @@ describe("local agent", () => {
 					<Args extends unknown[]>(call: (...args: Args) => Promise<void>) =>
 					(...args: Args) =>
 						failures-- > 0 ? noLeader() : call(...args);
+
 				endpoints = {
 					...real,
 					catalog: {
@@ -649,6 +673,7 @@ describe("local agent", () => {
 						deregister: flaky(real.catalog.deregister),
 					},
 				};
+
 				const agent = await start({ random: fakeRandom(seed) });
 				for (const each of steps) {
 					if (each.act === "register") {
@@ -670,9 +695,11 @@ describe("local agent", () => {
 					} else if (each.act === "outage") failures = each.writes;
 					else await clock.advanceAsync(each.ms);
 				}
+
 				failures = 0;
 				await clock.advanceAsync(10 * 60_000);
 				expect(await describeCatalog(real)).toEqual(describeLocalState(agent));
+
 				agent.close();
 				expect(clock.pendingCount).toBe(0);
 			}),

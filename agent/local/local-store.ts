@@ -39,7 +39,11 @@ const formatVersion = 1;
 
 const recordParsers = { service: parseStoredService, check: parseStoredCheck, state: parseStoredTtlState } as const;
 
-const recordDescriptions = { service: "service in it", check: "check in it", state: "last report of a TTL check" } as const;
+const recordDescriptions = {
+	service: "service in it",
+	check: "check in it",
+	state: "last report of a TTL check",
+} as const;
 const advice = {
 	service: "register it again",
 	check: "register it again",

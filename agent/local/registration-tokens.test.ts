@@ -21,10 +21,12 @@ const tokens: AgentTokens = {
 function setUp(agentTokens = tokens) {
 	const writes: string[] = [];
 	const refused = new Set<string>();
+
 	const response = async (token: string, what: string) => {
 		writes.push(`${token}: ${what}`);
 		if (refused.has(token)) throw new DiscoError("PERMISSION_DENIED", "Permission denied");
 	};
+
 	const endpoints = {
 		catalog: {
 			register: ({ service, checks, skipNodeUpdate }, { token }) =>
@@ -48,10 +50,12 @@ function setUp(agentTokens = tokens) {
 	});
 	const addService = (id: string, token: string, source: "api" | "file" = "api") =>
 		table.setService({ content: serviceContent(id), token, source });
+
 	const addCheck = (id: string, serviceId: string, token: string) => {
 		const current = checkContent(id, { serviceId });
 		table.setCheck({ registered: { kind: "ttl", content: current } as CheckPlan, current, token, source: "api" });
 	};
+
 	return { table, writer, writes, refused, addService, addCheck };
 }
 

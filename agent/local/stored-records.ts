@@ -1,6 +1,6 @@
 import type { CheckStatus } from "../../lib/api/index.ts";
 import { checkKinds } from "../registration/index.ts";
-import { recordContent, emptyCheck, serviceMsgpack } from "../structs/index.ts";
+import { emptyCheck, recordContent, serviceMsgpack } from "../structs/index.ts";
 import type { LocalCheck, LocalService } from "./local-agent.ts";
 
 /**

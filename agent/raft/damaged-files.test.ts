@@ -15,8 +15,8 @@ const damages: readonly (readonly [string, (bytes: Uint8Array) => Uint8Array])[]
 ];
 
 /**
- * Stores entries 1 to 6 and a snapshot of the first four. With `isCompacted`, the snapshot covers all six, and the log has only the last
- * two.
+ * Stores entries 1 to 6 and a snapshot of the first four. With `isCompacted`, the snapshot covers all six, and the log
+ * has only the last two.
  */
 async function stored(configuration: Configuration, isCompacted = false): Promise<FakeDisk> {
 	const disk = new FakeDisk();
@@ -26,13 +26,16 @@ async function stored(configuration: Configuration, isCompacted = false): Promis
 	await store.saveHardState({ term: 7, votedFor: "b" });
 	await store.append([{ index: 1, term: 2, type: "configuration", data: none, configuration }, command(2)]);
 	await store.append([command(3), command(4)]);
+
 	const head = (index: number): SnapshotHead => {
 		return { index, term: 2, configuration, configurationIndex: 1, indexOffset: 0 };
 	};
+
 	await store.takeSnapshot(head(4), [Uint8Array.of(1)], () => 0);
 	await store.append([command(5), command(6)]);
 	if (isCompacted) await store.takeSnapshot(head(6), [Uint8Array.of(1)], () => 4);
 	await store.close();
+
 	return disk;
 }
 

@@ -42,10 +42,12 @@ async function start(disk: FakeDisk) {
 			},
 		},
 	});
+
 	opened.push(log);
 	await log.start();
 	log.bootstrap({ servers: [{ id: "a", address: "a:8300", voter: true }] });
 	while (log.state().role !== "leader") await clock.advanceAsync(100);
+
 	return {
 		log,
 		state: () => state,
@@ -64,12 +66,14 @@ it.each([5, 60])("does not start without the newest of its segments, after %i wr
 	await clock.advanceAsync(100);
 	await write(3);
 	await log.close();
+
 	const newest = (await disk.list("raft")).findLast((name) => name.startsWith("log-"));
 	await disk.remove(`raft/${newest}`);
 	await expect(start(disk)).rejects.toMatchObject({
 		code: "LOG_CORRUPT",
 		message: expect.stringContaining(`raft/${newest} is missing`),
 	});
+
 	// Apply the remedy that the error message suggests for a single server.
 	await disk.remove("raft/vote");
 	expect((await start(disk)).state().length).toBeLessThan(count + 3);
@@ -92,13 +96,16 @@ it.each(["everything", "vote", "raft.db", "log-", "snapshot-"])(
 		await write(50);
 		await clock.advanceAsync(100);
 		expect(await log.restoreFiles()).toEqual([]);
+
 		const gone = (await disk.list("raft")).filter((name) => deleted === "everything" || name.startsWith(deleted));
 		for (const name of gone) await disk.remove(`raft/${name}`);
 		await write(3);
 		expect(await log.restoreFiles()).toEqual(expect.arrayContaining(gone.filter((name) => name !== "peers.info")));
+
 		await clock.advanceAsync(100);
 		await write(4);
 		expect(await log.restoreFiles()).toEqual([]);
+
 		await log.close();
 		expect((await start(disk)).state()).toEqual(numbers(57));
 	},

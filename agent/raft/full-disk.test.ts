@@ -16,6 +16,7 @@ const command = (text: string) => new TextEncoder().encode(text);
 async function cluster(ids: readonly string[]) {
 	const clock = new FakeClock();
 	const logs = new Map<string, RaftLog<string>>();
+
 	const transport: RaftTransport = {
 		call: async (call) => {
 			const to = logs.get(call.to.id);
@@ -23,6 +24,7 @@ async function cluster(ids: readonly string[]) {
 			return to.handle(call.request);
 		},
 	};
+
 	const changes: string[] = [];
 	const start = async (id: string, disk: FakeDisk) => {
 		const applied: string[] = [];
@@ -45,12 +47,15 @@ async function cluster(ids: readonly string[]) {
 			},
 			onDiskFull: (isFull) => void changes.push(`${id} ${isFull ? "full" : "free"}`),
 		});
+
 		await log.start();
 		logs.set(id, log);
 		return { id, disk, log, applied };
 	};
+
 	const servers = await Promise.all(ids.map((id) => start(id, new FakeDisk())));
 	for (const { log } of servers) log.bootstrap({ servers: ids.map((id) => ({ id, address: `${id}:1`, voter: true })) });
+
 	const leader = async () => {
 		for (let tries = 0; tries < 100; tries++) {
 			await clock.advanceAsync(100);
@@ -59,6 +64,7 @@ async function cluster(ids: readonly string[]) {
 		}
 		throw new Error("no leader");
 	};
+
 	return { clock, servers, leader, changes, start };
 }
 
@@ -95,15 +101,19 @@ it("a leader with a full disk hands over to a server that has space", async () =
 	const { clock, leader } = await cluster(["a", "b", "c"]);
 	const first = await leader();
 	first.disk.sizeBytesMax = first.disk.sizeBytes;
+
 	const write = first.log.propose(command("stored by the others"));
 	await clock.advanceAsync(500);
 	expect((await write).result).toBe("stored by the others");
+
 	await clock.advanceAsync(3_000);
 	const second = await leader();
 	expect(second.id).not.toBe(first.id);
+
 	const next = second.log.propose(command("next"));
 	await clock.advanceAsync(500);
 	expect((await next).result).toBe("next");
+
 	first.disk.sizeBytesMax = Number.POSITIVE_INFINITY;
 	await clock.advanceAsync(15_000);
 	expect(first.applied).toEqual(["stored by the others", "next"]);
@@ -115,10 +125,12 @@ it("a server writes deleted files again when a full disk has space, though more 
 	await disk.remove("raft/raft.db");
 	disk.sizeBytesMax = disk.sizeBytes;
 	expect(await log.restoreFiles()).toEqual(["raft.db"]);
+
 	// The others store the write, but this server cannot apply it yet, so it transfers its leadership.
 	const outcome = log.propose(command("stored by the others")).catch(errorCode);
 	await clock.advanceAsync(3_000);
 	expect(await outcome).toBe("LEADERSHIP_LOST");
+
 	disk.sizeBytesMax = Number.POSITIVE_INFINITY;
 	await clock.advanceAsync(15_000);
 	expect(applied).toEqual(["stored by the others"]);

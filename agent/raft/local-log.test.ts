@@ -52,14 +52,18 @@ describe("the local log", () => {
 				slow && operation === "sync" ? new Promise((resolve) => (release = resolve)) : Promise.resolve(),
 		});
 		const { log, machine } = await started(disk);
+
 		slow = true;
 		let answered = false;
+
 		const proposal = log.propose(bytes("a")).then(() => {
 			answered = true;
 		});
+
 		await new Promise((resolve) => setImmediate(resolve));
 		expect(answered).toBe(false);
 		expect(machine.applied.size).toBe(0);
+
 		release();
 		await proposal;
 		expect(machine.applied.size).toBe(1);
@@ -114,15 +118,18 @@ describe("the local log", () => {
 			const { log, failures } = await started(disk);
 			await log.propose(bytes("kept"));
 			disk.injectErrors(failing(operation, code));
+
 			const refused = await Promise.allSettled([log.propose(bytes("a")), log.propose(bytes("b")), log.barrier()]);
 			expect(refused.map((outcome) => outcome.status === "rejected" && outcome.reason.code)).toEqual(
 				Array(3).fill("LOG_FAILED"),
 			);
+
 			disk.injectErrors(undefined);
 			await expect(log.propose(bytes("c"))).rejects.toMatchObject({ code: "LOG_FAILED" });
 			await expect(log.verifyLeader()).rejects.toMatchObject({ code: "LOG_FAILED" });
 			expect(failures).toHaveLength(1);
 			expect(failures[0]?.message).toContain("no space left on device");
+
 			await log.close();
 			expect((await started(disk.crash(fakeRandom(3)))).machine.applied.get(2)).toBe("kept");
 		},
@@ -141,6 +148,7 @@ describe("the local log", () => {
 			snapshotAfterEntries: 5,
 			onSnapshotFailed,
 		});
+
 		await log.start();
 		disk.injectErrors(failing("rename", "EIO"));
 		for (let at = 0; at < 12; at++) await log.propose(bytes(`${at}`));
@@ -266,9 +274,11 @@ async function crashRounds(seed: number): Promise<void> {
 	const turns = async (count: number) => {
 		for (let turn = 0; turn < count; turn++) await undefined;
 	};
+
 	let disk = new FakeDisk({ delay: () => turns(between(random, 0, 8)) });
 	const proposed = new Set<string>();
 	const acknowledged = new Map<number, string>();
+
 	for (let round = 0; round < 4; round++) {
 		const machine = new Machine();
 		const log = new LocalLog({ disk, dir: "raft", random, machine, snapshotAfterEntries: between(random, 3, 30) });

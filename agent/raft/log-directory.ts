@@ -86,7 +86,8 @@ export async function openLogDir(
 	const layout = await readLogLayout(disk, dir);
 	const names = await disk.list(dir);
 
-	const hasPreviousLayout = layout === localFormat || names.some((name) => parseFileNumber(name, stagedPrefix) !== undefined);
+	const hasPreviousLayout =
+		layout === localFormat || names.some((name) => parseFileNumber(name, stagedPrefix) !== undefined);
 	if (upgrade !== undefined && hasPreviousLayout) {
 		await upgrade();
 		return openLogDir(disk, dir, knownFormat);
@@ -143,7 +144,9 @@ function isBlank(bytes: Uint8Array): boolean {
  */
 function inferLayout(names: readonly string[]): string | undefined {
 	if (names.includes("vote")) return raftFormat;
-	return parseFileNumbers(names, "log-").length + parseFileNumbers(names, "snapshot-").length > 0 ? localFormat : undefined;
+	return parseFileNumbers(names, "log-").length + parseFileNumbers(names, "snapshot-").length > 0
+		? localFormat
+		: undefined;
 }
 
 function parseFileNumbers(names: readonly string[], prefix: string): number[] {

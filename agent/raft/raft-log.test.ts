@@ -60,6 +60,7 @@ class Servers {
 		const machine = new Recorder();
 		const disk = this.disks.get(id) ?? new FakeDisk();
 		this.disks.set(id, disk);
+
 		const log = new RaftLog({
 			self: { id, address: `${id}:8300` },
 			clock: this.clock,
@@ -71,9 +72,11 @@ class Servers {
 			timings,
 			...more,
 		});
+
 		await log.start();
 		this.machines.set(id, machine);
 		this.logs.set(id, log);
+
 		return log;
 	}
 
@@ -111,14 +114,17 @@ describe("the log of several servers", () => {
 		const replies = await servers.during(Promise.all(["x", "y"].map((each) => leader.propose(bytes(each)))));
 		expect(replies.map(({ result }) => result)).toEqual(["did x", "did y"]);
 		expect(await servers.during(leader.barrier())).toBe(5);
+
 		await servers.during(leader.verifyLeader());
 		await servers.clock.advanceAsync(100);
+
 		for (const [id, machine] of servers.machines) {
 			expect(machine.applied, id).toEqual([
 				[3, "x"],
 				[4, "y"],
 			]);
 		}
+
 		expect(leader.state()).toMatchObject({ role: "leader", knownLeader: true, lastContactMs: 0, pendingCount: 0 });
 		const follower = [...servers.logs.values()].find((log) => log !== leader);
 		expect(follower?.state()).toMatchObject({ role: "follower", knownLeader: true, appliedIndex: 5 });
@@ -159,9 +165,11 @@ describe("the log of several servers", () => {
 		const leader = await servers.cluster(["a"], { onSnapshotFailed: (error) => problems.push(error) });
 		for (let count = 0; count < 1_000; count++) void leader.propose(bytes(`${count}`));
 		await servers.during(leader.barrier());
+
 		// The first entries are no longer in memory, and no snapshot was due.
 		expect(leader.termAt(3)).toBeUndefined();
 		expect(leader.state().snapshotIndex).toBe(0);
+
 		let failuresLeft = 1;
 		servers.disks
 			.get("a")
@@ -170,12 +178,14 @@ describe("the log of several servers", () => {
 		await servers.during(leader.changeConfiguration({ kind: "add-non-voter", id: "b", address: "b:8300" }));
 		await servers.during(leader.propose(bytes("joined")));
 		await servers.clock.advanceAsync(8_000);
+
 		expect(problems).toHaveLength(1);
 		expect(servers.machines.get("b")?.applied).toEqual(servers.machines.get("a")?.applied);
 		await servers.during(leader.changeConfiguration({ kind: "add-voter", id: "b", address: "b:8300" }));
 		await servers.during(leader.transferLeadership("b"));
 		await servers.during((await servers.leader()).changeConfiguration({ kind: "remove", id: "a" }));
 		await servers.clock.advanceAsync(5_000);
+
 		const rest = servers.logs.get("b");
 		expect(rest?.cluster().configuration.servers.map(({ id }) => id)).toEqual(["b"]);
 		await servers.during(rest?.propose(bytes("alone again")) ?? Promise.reject());
@@ -199,16 +209,19 @@ describe("the log of several servers", () => {
 		const servers = new Servers();
 		const log = await servers.cluster(["a"]);
 		await servers.during(log.propose(bytes("x")));
+
 		const from = { id: "z", address: "z:8300" };
 		const entries = [{ index: 2, term: 9, type: "command", data: bytes("foreign") }] as const;
 		const previous = { index: 1, term: 1 };
 		const asked = log.handle({ kind: "append", term: 9, from, previous, entries, commitIndex: 2 });
 		expect(await servers.during(asked)).toMatchObject({ success: false, term: 2 });
+
 		const configuration = { servers: [{ ...from, voter: true }] };
 		const snapshot = { index: 100, term: 9, configuration, configurationIndex: 1 };
 		const sent = log.handle({ kind: "snapshot", term: 9, from, snapshot });
 		expect(await servers.during(sent)).toMatchObject({ success: false, term: 2 });
 		expect(log.state()).toMatchObject({ role: "leader", term: 2 });
+
 		await servers.during(log.propose(bytes("y")));
 		expect(servers.machines.get("a")?.applied.map(([, text]) => text)).toEqual(["x", "y"]);
 	});
@@ -222,6 +235,7 @@ describe("the log of several servers", () => {
 			onRepaired: (text: string) => void repaired.push(text),
 		};
 		const leader = await servers.cluster(["a", "b", "c"], settings);
+
 		for (let at = 0; at < 5; at++) await servers.during(leader.propose(bytes(`${at}`)));
 		await servers.clock.advanceAsync(100);
 		const [id = ""] = [...servers.logs].find(([, log]) => log === leader) ?? [];
@@ -231,6 +245,7 @@ describe("the log of several servers", () => {
 		await servers.start("d", settings);
 		await servers.during(leader.changeConfiguration({ kind: "add-non-voter", id: "d", address: "d:8300" }));
 		await servers.clock.advanceAsync(15_000);
+
 		expect(repaired).toEqual([expect.stringContaining(path)]);
 		expect(servers.machines.get("d")?.applied.map(([, text]) => text)).toEqual(["0", "1", "2", "3", "4"]);
 	});
@@ -269,11 +284,13 @@ describe("the log of several servers", () => {
 			const [id] = [...servers.logs].find(([, log]) => log === leader) ?? ["?"];
 			for (const other of servers.logs.keys()) if (other !== id) servers.down.add(other);
 			servers.disks.get(id)?.injectErrors((tried) => (tried === operation ? new DiscoError(code, code) : undefined));
+
 			const proposal = leader.propose(bytes("x"));
 			await expect(servers.during(proposal)).rejects.toMatchObject({ code: "LOG_FAILED" });
 			expect(leader.state().role).toBe("failed");
 			expect(failures).toHaveLength(1);
 			await expect(leader.propose(bytes("y"))).rejects.toMatchObject({ code: "LOG_FAILED" });
+
 			servers.down.clear();
 			servers.down.add(id);
 			const next = await servers.leader();
@@ -320,9 +337,11 @@ describe("the log of several servers", () => {
 		await servers.during(leader.propose(bytes("x")));
 		await servers.during(leader.changeConfiguration({ kind: "add-voter", id: "c", address: "c:8300" }));
 		await servers.clock.advanceAsync(200);
+
 		expect(servers.machines.get("c")?.applied.map(([, text]) => text)).toEqual(["x"]);
 		await servers.during(leader.transferLeadership("c"));
 		await servers.clock.advanceAsync(200);
+
 		const next = servers.logs.get("c");
 		expect(next?.state().role).toBe("leader");
 		await servers.during(next?.changeConfiguration({ kind: "remove", id: "a" }) ?? Promise.reject());
@@ -333,23 +352,28 @@ describe("the log of several servers", () => {
 		const servers = new Servers();
 		const leader = await servers.cluster(["a", "b", "c"], { snapshotAfterEntries: 8, trailingEntries: 0 });
 		await servers.during(leader.propose(bytes("before")));
+
 		const state: [number, string][] = [[900, "restored"]];
 		const pieces = [...JSON.stringify(state)].map(bytes);
 		const snapshot = { pieces, newestIndex: 900, giveWay: async () => undefined };
 		const index = await servers.during(leader.restore(snapshot));
 		expect(index).toBeGreaterThan(900);
+
 		const written = await servers.during(leader.propose(bytes("after")));
 		expect(written.index).toBeGreaterThan(index);
 		await servers.clock.advanceAsync(200);
+
 		const expected = [...state, [written.index, "after"]];
 		for (const [id, machine] of servers.machines) expect(machine.applied, id).toEqual(expected);
 		const broken = leader.restore({ ...snapshot, pieces: [bytes("{")] });
 		await expect(servers.during(broken)).rejects.toMatchObject({ code: "SNAPSHOT_INVALID" });
 		for (const [id, machine] of servers.machines) expect(machine.applied, id).toEqual(expected);
+
 		for (const [id, log] of servers.logs) {
 			await log.close();
 			await servers.start(id);
 		}
+
 		const again = await servers.during((await servers.leader()).propose(bytes("again")));
 		expect(again.index).toBeGreaterThan(written.index);
 		await servers.clock.advanceAsync(200);
@@ -359,6 +383,7 @@ describe("the log of several servers", () => {
 	it("continues its heartbeats while it replaces a large state", async () => {
 		const servers = new Servers();
 		let turns = 0;
+
 		class Counting extends Recorder {
 			override async restore(pieces: AsyncIterable<Uint8Array>): Promise<void> {
 				const { clock } = servers;
@@ -370,12 +395,14 @@ describe("the log of several servers", () => {
 				timer.cancel();
 			}
 		}
+
 		const leader = await servers.cluster(["a"], { machine: new Counting() });
 		// The state takes more than eight entries, and the restore yields after eight.
 		const pieces =
 			JSON.stringify([[900, "long".repeat(1_100_000)]])
 				.match(/.{1,500000}/g)
 				?.map(bytes) ?? [];
+
 		await servers.during(leader.restore({ pieces, newestIndex: 900, giveWay: async () => undefined }));
 		expect(turns).toBe(1);
 	});
@@ -386,9 +413,11 @@ describe("the log of several servers", () => {
 		await servers.during(leader.propose(bytes("x")));
 		for (const log of servers.logs.values()) await log.close();
 		servers.logs.clear();
+
 		const disk = servers.disks.get("a");
 		await disk?.writeAtomic("raft/peers.json", bytes('[{"id": "a", "address": "a:8300", "non_voter": "no"}]'));
 		await expect(servers.start("a")).rejects.toMatchObject({ code: "PEERS_INVALID" });
+
 		await disk?.writeAtomic("raft/peers.json", bytes('[{"id": "a", "address": "a:8300", "non_voter": false}]'));
 		await servers.start("a");
 		const alone = await servers.leader();

@@ -37,6 +37,7 @@ describe("Raft's store", () => {
 		const disk = new FakeDisk();
 		const { store, restored } = await open(disk);
 		expect(restored).toEqual({ hardState: { term: 0, votedFor: undefined }, snapshot: undefined, entries: [] });
+
 		const entries: Entry[] = [
 			{ index: 1, term: 1, type: "configuration", data: new Uint8Array(), configuration },
 			{ index: 2, term: 2, type: "no-op", data: new Uint8Array() },
@@ -44,9 +45,11 @@ describe("Raft's store", () => {
 			{ index: 4, term: 2, type: "barrier", data: new Uint8Array() },
 			{ index: 5, term: 2, type: "restore", data: Uint8Array.of(0) },
 		];
+
 		await store.append(entries);
 		await store.saveHardState({ term: 7, votedFor: "b" });
 		await store.close();
+
 		const again = await open(disk);
 		expect(again.restored).toEqual({ hardState: { term: 7, votedFor: "b" }, snapshot: undefined, entries });
 	});
@@ -96,12 +99,15 @@ describe("Raft's store", () => {
 		const disk = new FakeDisk();
 		const { store } = await open(disk);
 		const count = 150_000;
+
 		// A segment must be able to hold more entries than a function call can take arguments.
 		await store.append(Array.from({ length: count }, (_, at) => entry(at + 1, 1, "x")));
 		await store.saveHardState({ term: 1, votedFor: undefined });
 		await store.close();
+
 		let pauses = 0;
 		const read: number[] = [];
+
 		const again = await RaftStore.open({
 			disk,
 			dir,
@@ -111,6 +117,7 @@ describe("Raft's store", () => {
 			},
 			onRead: (entries) => read.push(entries),
 		});
+
 		expect(again.restored.entries.at(-1)).toEqual(entry(count, 1, "x"));
 		expect(pauses).toBeGreaterThan(count / 5_000);
 		expect(read).toEqual([count]);
@@ -125,6 +132,7 @@ describe("Raft's store", () => {
 				const { store } = await open(disk);
 				let kept: Entry[] = [];
 				let trying: Entry[] = [];
+
 				for (let step = 1; step <= steps; step++) {
 					const from = between(random, Math.max(1, kept.length - 2), kept.length + 1);
 					const batch = Array.from({ length: between(random, 1, 4) }, (_, at) =>
@@ -140,12 +148,14 @@ describe("Raft's store", () => {
 					await store.append(batch);
 					kept = trying;
 				}
+
 				expect(crashed).toBe(true);
 				const terms = (entries: readonly Entry[]) => entries.map(({ term }) => term);
 				const { restored } = await open(disk.crash(random));
 				const after = terms(restored.entries);
 				const shared = kept.filter((each, at) => trying[at]?.term === each.term).length;
 				const isPrefix = [kept, trying].some((whole) => after.every((term, at) => term === whole[at]?.term));
+
 				expect(isPrefix, `${after} of ${terms(kept)} or ${terms(trying)}`).toBe(true);
 				// The entries that the last batch was to replace may be lost, but no earlier ones.
 				expect(after.length).toBeGreaterThanOrEqual(Math.min(shared, kept.length));
@@ -161,6 +171,7 @@ describe("Raft's store", () => {
 		await store.append([entry(3, 1)]);
 		await store.takeSnapshot(head(3, 1), [Uint8Array.of(3)], () => 2);
 		await store.close();
+
 		const { restored, snapshot } = await open(disk);
 		expect(restored.snapshot).toMatchObject({ index: 3, term: 1, configuration, configurationIndex: 1 });
 		expect(snapshot?.pieces).toEqual([Uint8Array.of(3)]);
@@ -176,12 +187,15 @@ describe("Raft's store", () => {
 		await store.append([entry(1, 1), entry(2, 1)]);
 		await store.takeSnapshot(head(2, 1), [Uint8Array.of(1)], () => 0);
 		await store.append([entry(3, 1)]);
+
 		// The disk has removed the segment, but is slow to confirm it.
 		const removed: string[] = [];
 		let confirm = () => {};
+
 		const confirmed = new Promise<void>((resolve) => {
 			confirm = resolve;
 		});
+
 		const remove = disk.remove.bind(disk);
 		disk.remove = async (path) => {
 			await remove(path);
@@ -189,12 +203,14 @@ describe("Raft's store", () => {
 			removed.push(path);
 			await confirmed;
 		};
+
 		const compacting = store.takeSnapshot(head(3, 1), [Uint8Array.of(2)], () => 2);
 		while (removed.length === 0) await settle();
 		const looked = store.missingFiles();
 		await settle();
 		confirm();
 		await compacting;
+
 		expect(await looked).toEqual([]);
 		await store.close();
 	});

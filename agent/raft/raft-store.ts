@@ -5,12 +5,12 @@ import type { Configuration, Entry, HardState, Restored, SnapshotMeta } from "./
 import { hardStateWithoutFile, readHardState, type StoredHardState, writeHardState } from "./hard-state.ts";
 import {
 	type LogFiles,
-	writeRaftLayout,
 	missingFiles,
 	openLogDir,
 	raftFormat,
 	segmentPath,
 	snapshotPath,
+	writeRaftLayout,
 } from "./log-directory.ts";
 import type { LogEntry, StoredEntryType } from "./segment-format.ts";
 import { logCorrupt, scanSegmentInParts } from "./segment-scan.ts";
@@ -356,7 +356,11 @@ async function readNewestSnapshot(
 		try {
 			const snapshot = await readStoredSnapshot(options, index);
 			if (snapshot?.head.index !== index)
-				throw logCorrupt(snapshotPath(options.dir, index), 12, "the index in the file differs from the one in its name");
+				throw logCorrupt(
+					snapshotPath(options.dir, index),
+					12,
+					"the index in the file differs from the one in its name",
+				);
 
 			// The process may have crashed after writing the new snapshot but before removing the old one.
 			for (const older of snapshots) if (older < index) await options.disk.remove(snapshotPath(options.dir, older));

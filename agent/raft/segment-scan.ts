@@ -104,7 +104,11 @@ function* scan(bytes: Uint8Array, segment: Segment): Generator<undefined, Scanne
 		}
 
 		if (entry.term < term)
-			throw logCorrupt(path, offset, `entry ${expected} has term ${entry.term}, but the previous entry has term ${term}`);
+			throw logCorrupt(
+				path,
+				offset,
+				`entry ${expected} has term ${entry.term}, but the previous entry has term ${term}`,
+			);
 		term = entry.term;
 		entries.push(entry);
 		offset = entry.endOffset;

@@ -112,7 +112,8 @@ function decodeHead(bytes: Uint8Array, path: string): Position {
 		throw logCorrupt(path, 0, "this is not a snapshot");
 
 	const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-	if (view.getUint32(28) !== crc32(bytes.subarray(0, 28))) throw logCorrupt(path, 0, "the snapshot's header is damaged");
+	if (view.getUint32(28) !== crc32(bytes.subarray(0, 28)))
+		throw logCorrupt(path, 0, "the snapshot's header is damaged");
 	const version = view.getUint32(8);
 	if (version !== snapshotFormatVersion) throw unknownFormat(path, version, snapshotFormatVersion);
 	return { index: Number(view.getBigUint64(12)), term: Number(view.getBigUint64(20)) };

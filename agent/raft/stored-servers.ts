@@ -1,6 +1,6 @@
 import type { Disk, Random } from "../../lib/env/index.ts";
 import type { Server } from "./core/index.ts";
-import { readLogLayout, raftFormat } from "./log-directory.ts";
+import { raftFormat, readLogLayout } from "./log-directory.ts";
 import { newestConfiguration, RaftStore } from "./raft-store.ts";
 
 /**

@@ -25,6 +25,7 @@ class Dependencies {
 		const self = { id: `s${at}`, address: `${host}:8300` };
 		const applied: string[] = [];
 		this.applied.set(self.id, applied);
+
 		const machine: StateMachine<void> = {
 			apply: (_, command) => void applied.push(new TextDecoder().decode(command)),
 			snapshot: () => [text.encode(applied.join("\n"))],
@@ -34,6 +35,7 @@ class Dependencies {
 				applied.splice(0, applied.length, ...whole.split("\n"));
 			},
 		};
+
 		const network = this.network.host(host);
 		const log = new RaftLog({
 			self,
@@ -47,6 +49,7 @@ class Dependencies {
 			snapshotAfterEntries: 100,
 			trailingEntries: 10,
 		});
+
 		await log.start();
 		this.logs.set(self.id, log);
 		await network.listen({ host, port: 8300 }, (connection) => void accept(connection, self, log));
@@ -80,13 +83,16 @@ describe("Raft over streams", () => {
 		for (const at of [1, 2, 3]) await world.start(at);
 		const servers = [1, 2, 3].map((at) => ({ id: `s${at}`, address: `10.0.0.${at}:8300`, voter: true }));
 		for (const log of world.logs.values()) log.bootstrap({ servers });
+
 		const leader = await world.leader();
 		const commands = Array.from({ length: 400 }, (_, at) => `${at} ${"x".repeat(at)}`);
+
 		for (let at = 0; at < commands.length; at += 40) {
 			const proposals = commands.slice(at, at + 40).map((command) => leader.propose(text.encode(command)));
 			await world.clock.advanceAsync(100);
 			await Promise.all(proposals);
 		}
+
 		await world.start(4);
 		const change = leader.changeConfiguration({ kind: "add-voter", id: "s4", address: "10.0.0.4:8300" });
 		await world.clock.advanceAsync(3_000);
@@ -102,11 +108,13 @@ describe("Raft over streams", () => {
 		const world = new Dependencies();
 		const clock = world.clock;
 		const transport = new StreamTransport({ network: world.network.host("10.0.0.9"), clock });
+
 		await world.network.host("10.0.0.8").listen({ host: "10.0.0.8", port: 8300 }, (connection) => {
 			void (async () => {
 				for await (const chunk of connection.incoming) if (chunk.includes(4)) await connection.close();
 			})();
 		});
+
 		world.network.host("10.0.0.7");
 		const call = (host: string) => ({
 			id: 1,
@@ -121,6 +129,7 @@ describe("Raft over streams", () => {
 		});
 		const old = transport.call(call("10.0.0.8"));
 		const nobody = transport.call(call("10.0.0.7"));
+
 		nobody.catch(() => undefined);
 		await clock.advanceAsync(100);
 		expect(await old).toMatchObject({ success: true, term: 7 });
@@ -131,9 +140,11 @@ describe("Raft over streams", () => {
 		const from = { id: "s9", address: "10.0.0.9:8300" };
 		const preVote = encodeRequest({ kind: "pre-vote", term: 7, from, last: { index: 4, term: 6 } });
 		let closed = false;
+
 		async function* incoming() {
 			yield Uint8Array.of(...preVote, ...preVote);
 		}
+
 		const connection: Connection = {
 			remote: { host: "10.0.0.9", port: 1 },
 			write: async () => undefined,
@@ -142,19 +153,23 @@ describe("Raft over streams", () => {
 				closed = true;
 			},
 		};
+
 		let answerFirst: () => void = () => undefined;
 		const first = new Promise<{ term: number; success: boolean; lastIndex: number; noRetryBackoff: boolean }>(
 			(resolve) => {
 				answerFirst = () => resolve({ term: 7, success: true, lastIndex: 0, noRetryBackoff: false });
 			},
 		);
+
 		let asked = 0;
 		const handle = () => (asked++ === 0 ? first : Promise.reject(new Error("refused")));
 		const served = serveRaftStream(connection, { self: from, handle });
+
 		// An unhandled rejection would crash the process here.
 		await new Promise((resolve) => setImmediate(resolve));
 		expect(asked).toBe(2);
 		expect(closed).toBe(false);
+
 		answerFirst();
 		await served;
 		expect(closed).toBe(true);

@@ -58,7 +58,9 @@ export class StreamTransport implements RaftTransport {
 		if (state !== undefined) {
 			const lane = new Lane(this.#network, this.#clock, parseAddress(call.to.address));
 			const timeoutMs = call.timeoutMs * Math.max(1, state.sizeBytes / snapshotBytesPerTimeout);
-			return lane.call({ ...call, timeoutMs }, state).finally(() => lane.close(connectionLost("the snapshot was sent")));
+			return lane
+				.call({ ...call, timeoutMs }, state)
+				.finally(() => lane.close(connectionLost("the snapshot was sent")));
 		}
 
 		const key = `${call.to.address} ${chooseLane(call)}`;

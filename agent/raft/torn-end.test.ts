@@ -23,10 +23,12 @@ it.each([0, 2_000])(
 		const disk = new FakeDisk();
 		const { store } = await open(disk);
 		await store.append([command(1, 10)]);
+
 		const path = await logPath(disk);
 		const firstSizeBytes = (await disk.read(path))?.length ?? 0;
 		await store.append([command(2, 10), command(3, 10)]);
 		await store.close();
+
 		const whole = (await disk.read(path)) ?? new Uint8Array();
 		for (let bit = firstSizeBytes * 8; bit < whole.length * 8; bit++) {
 			const damaged = new Uint8Array(whole.length + reservedBytes);

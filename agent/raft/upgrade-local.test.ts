@@ -38,6 +38,7 @@ class List implements StateMachine<number> {
 async function createPreviousLayout(random: Random, delay?: (operation: DiskOperation) => Promise<void>) {
 	const disk = new FakeDisk(delay === undefined ? {} : { delay });
 	const machine = new List();
+
 	for (let life = 0; life < between(random, 1, 4); life++) {
 		const part = new List();
 		const snapshotAfterEntries = between(random, 4, 60);
@@ -52,6 +53,7 @@ async function createPreviousLayout(random: Random, delay?: (operation: DiskOper
 		await log.close();
 		machine.items = part.items;
 	}
+
 	return { disk, items: machine.items };
 }
 
@@ -78,16 +80,20 @@ async function expectUpgraded(disk: FakeDisk, items: readonly string[]): Promise
 	expect(log.state().role).toBe("leader");
 	expect(log.cluster().configuration).toEqual({ servers: [{ id: "a", address: "a:8300", voter: true }] });
 	expect(machine.items).toEqual(items);
+
 	const lastIndex = Math.max(0, ...items.map((item) => Number.parseInt(item, 10)));
 	const { index } = await log.propose(bytes("new"));
 	expect(index).toBeGreaterThan(lastIndex);
+
 	await log.close();
 	const names = await disk.list("raft");
 	expect(names.filter((name) => name.startsWith("upgraded-"))).toEqual([]);
+
 	const again = raftLog(disk);
 	await again.log.start();
 	await settle();
 	expect(again.machine.items).toEqual([...items, `${index} new`]);
+
 	await again.log.close();
 }
 
@@ -133,15 +139,18 @@ async function crashingAt(seed: number, steps: readonly number[]): Promise<numbe
 	let stepsLeft = Number.POSITIVE_INFINITY;
 	let stop: () => void = () => undefined;
 	let count = 0;
+
 	const delay = async () => {
 		count++;
 		if (stepsLeft-- > 0) return;
 		stop();
 		await new Promise(() => undefined);
 	};
+
 	const made = await createPreviousLayout(fakeRandom(seed), delay);
 	const chance = fakeRandom(seed + 1);
 	let { disk } = made;
+
 	for (const step of steps) {
 		stepsLeft = step;
 		count = 0;
@@ -151,8 +160,10 @@ async function crashingAt(seed: number, steps: readonly number[]): Promise<numbe
 		});
 		disk = disk.crash(chance);
 	}
+
 	stepsLeft = Number.POSITIVE_INFINITY;
 	const taken = count;
 	await expectUpgraded(disk, made.items);
+
 	return taken;
 }

@@ -2,13 +2,13 @@ import type { Disk, Random } from "../../lib/env/index.ts";
 import type { Peer } from "./core/index.ts";
 import { writeHardState } from "./hard-state.ts";
 import {
-	readLogLayout,
 	localFormat,
-	writeRaftLayout,
 	parseFileNumber,
+	readLogLayout,
 	snapshotPath,
 	stagedPrefix,
 	stagedSnapshotPath,
+	writeRaftLayout,
 } from "./log-directory.ts";
 import { writeStoredSnapshot } from "./raft-store.ts";
 import { recover } from "./recover.ts";

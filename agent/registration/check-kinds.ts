@@ -35,7 +35,9 @@ export type CheckKindName = keyof typeof checkKinds;
 const kinds = Object.entries(checkKinds) as readonly [CheckKindName, CheckKind][];
 
 /** Returns the kinds that the options select. Only the first one counts. */
-export function selectCheckKinds(options: Readonly<Partial<Record<keyof CheckOptions, unknown>>>): readonly CheckKindName[] {
+export function selectCheckKinds(
+	options: Readonly<Partial<Record<keyof CheckOptions, unknown>>>,
+): readonly CheckKindName[] {
 	return kinds.flatMap(([name, { selectedBy }]) => (selectedBy.some((each) => isSet(options[each])) ? [name] : []));
 }
 

@@ -23,7 +23,7 @@ export { type CheckPlan, inheritedServiceFields, parseStatus } from "./check-pla
 export { localityField, parseLocality } from "./locality.ts";
 export { maintenanceContent, maintenanceId } from "./maintenance.ts";
 export { normalizeConnect, proxyField } from "./mesh-fields.ts";
-export { type RegistrationRules, assertScriptsAllowed, runsCommand, type Source } from "./rules.ts";
+export { assertScriptsAllowed, type RegistrationRules, runsCommand, type Source } from "./rules.ts";
 export { parseServiceRegistration, parseServiceRegistrations, serviceBody, servicesBody } from "./service-bodies.ts";
 export { addressFields, type ServiceFields, serviceFields, toApiService } from "./service-fields.ts";
 export {

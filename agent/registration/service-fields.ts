@@ -71,12 +71,7 @@ export const lenientServiceFields: Decoder<ServiceFields> = objectOf(
 );
 
 /** Returns the fields in the API's format, with durations as strings and without tokens. */
-export function toApiService({
-	Token: _,
-	Check,
-	Checks,
-	...fields
-}: ServiceFields): Readonly<Record<string, unknown>> {
+export function toApiService({ Token: _, Check, Checks, ...fields }: ServiceFields): Readonly<Record<string, unknown>> {
 	return {
 		...fields,
 		...(Check === undefined ? {} : { Check: toApiCheck(Check) }),

@@ -138,6 +138,7 @@ describe("parseServiceRegistration", () => {
 			},
 			Connect: { sidecar_service: { Port: 1, Check: { TCP: "x:1", Interval: 1e9 } } },
 		});
+
 		expect(service).toMatchObject({ kind: "connect-proxy" });
 		expect(service.proxy).toEqual({
 			DestinationServiceName: "web",
@@ -145,6 +146,7 @@ describe("parseServiceRegistration", () => {
 			Upstreams: [{ DestinationName: "db", LocalBindPort: 9 }],
 		});
 		expect(service.connect).toEqual({ SidecarService: { Port: 1, Check: { TCP: "x:1", Interval: "1s" } } });
+
 		const empty = { Proxy: { Mode: "", MeshGateway: {} }, Connect: { Native: false } };
 		expect(Object.keys(parse({ Name: "web", ...empty }).service)).toEqual(Object.keys(parse({ Name: "web" }).service));
 	});

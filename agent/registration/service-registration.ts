@@ -3,8 +3,8 @@ import { DiscoError } from "../../lib/errors.ts";
 import { parseIpAddress } from "../../lib/net/ip-address.ts";
 import type { ServiceContent } from "../state/index.ts";
 import { type CheckFields, isEmptyCheck } from "./check-fields.ts";
-import { type CheckPlan, buildCheckPlan } from "./check-plan.ts";
-import { type RegistrationRules, assertScriptsAllowed } from "./rules.ts";
+import { buildCheckPlan, type CheckPlan } from "./check-plan.ts";
+import { assertScriptsAllowed, type RegistrationRules } from "./rules.ts";
 import { serviceContent } from "./service-content.ts";
 import type { ServiceFields } from "./service-fields.ts";
 
@@ -63,7 +63,10 @@ function parseWeights(weights: ServiceFields["Weights"]): ServiceContent["weight
 }
 
 /** Validates a service's metadata. `failure` creates the error to throw from a message. */
-export function validateServiceMeta(meta: Readonly<Record<string, string>>, failure: (message: string) => DiscoError): void {
+export function validateServiceMeta(
+	meta: Readonly<Record<string, string>>,
+	failure: (message: string) => DiscoError,
+): void {
 	const problem = metaProblem(meta);
 	if (problem !== undefined) throw failure(`Invalid Service Meta: ${problem}`);
 }
@@ -72,7 +75,11 @@ export function validateServiceMeta(meta: Readonly<Record<string, string>>, fail
  * Builds the plans for a service's checks. A single check's default ID is `service:ID`. Multiple checks are numbered
  * from 1 across `Check` and `Checks`, counting those that have an explicit ID.
  */
-function buildServiceChecks(fields: ServiceFields, service: ServiceContent, rules: RegistrationRules): readonly CheckPlan[] {
+function buildServiceChecks(
+	fields: ServiceFields,
+	service: ServiceContent,
+	rules: RegistrationRules,
+): readonly CheckPlan[] {
 	const all: CheckFields[] = [];
 	if (fields.Check !== undefined && !isEmptyCheck(fields.Check)) all.push(fields.Check);
 	all.push(...(fields.Checks ?? []));

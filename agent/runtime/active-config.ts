@@ -99,7 +99,9 @@ export function createActiveConfig(
 		for (const change of changes) await change();
 
 		// A new certificate may have arrived in the meantime.
-		activate(certificateCount === certificateCountBefore ? next : { ...next, httpTls: httpTls(addCertificate(next.config)) });
+		activate(
+			certificateCount === certificateCountBefore ? next : { ...next, httpTls: httpTls(addCertificate(next.config)) },
+		);
 		logger.setLevel(next.config.log.level, next.config.log.ofModules);
 		logWarnings(next, logger);
 		logger.info("configuration reloaded");

@@ -21,6 +21,7 @@ function start(waiting: readonly PendingAction[]) {
 	const outcomes: unknown[] = [];
 	let left = waiting;
 	let questions = 0;
+
 	const agents: AgentsEndpoints = {
 		act: async () => undefined,
 		take: async () => {
@@ -31,6 +32,7 @@ function start(waiting: readonly PendingAction[]) {
 		},
 		report: async (_node, { id, code }) => void outcomes.push([id, code]),
 	};
+
 	const local = {
 		nodeName: "n1",
 		services: () => new Map([["web-1", { content: { service: "web" }, token: "t", source: "api" }]]),
@@ -43,6 +45,7 @@ function start(waiting: readonly PendingAction[]) {
 		clock,
 		logger: silentLogger,
 	});
+
 	return { clock, notified, calls, outcomes, questions: () => questions };
 }
 

@@ -1,5 +1,5 @@
 import type { AgentContext } from "./agent-context.ts";
-import { waitAtMost, closeAll } from "./closers.ts";
+import { closeAll, waitAtMost } from "./closers.ts";
 import type { OwnDatacenter } from "./own-datacenter.ts";
 
 /** The ways to shut down a running agent. */

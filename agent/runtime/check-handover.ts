@@ -5,7 +5,7 @@ import { unconfirmedPrefix } from "../../lib/catalog/container-instances.ts";
 import type { Timer } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import { nodeDisk } from "../../lib/node/index.ts";
-import { readEdgeStart, handedChecksFile as fileName } from "../../lib/process/edge-start.ts";
+import { handedChecksFile as fileName, readEdgeStart } from "../../lib/process/edge-start.ts";
 import type { LocalCheck, LocalStore, RunningLocalAgent } from "../local/index.ts";
 import type { AgentContext } from "./agent-context.ts";
 
@@ -20,7 +20,10 @@ const ageMsMax = 60_000;
 const saveDelayMs = 100;
 
 /** In disco-edge, saves the statuses whenever they change. Returns a function that saves them one last time. */
-export function startCheckHandover({ config, clock, logger }: AgentContext, local: RunningLocalAgent): () => Promise<void> {
+export function startCheckHandover(
+	{ config, clock, logger }: AgentContext,
+	local: RunningLocalAgent,
+): () => Promise<void> {
 	if (readEdgeStart(process.env) === undefined) return async () => {};
 	const writes = new InOrder();
 	let saved: string | undefined;

@@ -12,10 +12,12 @@ it("takes over the services and checks in a Consul agent's data directory", asyn
 		readonly files: Readonly<Record<string, unknown>>;
 	};
 	const dir = mkdtempSync(join(tmpdir(), "disco-consul-"));
+
 	for (const [path, content] of Object.entries(files)) {
 		mkdirSync(dirname(join(dir, path)), { recursive: true });
 		writeFileSync(join(dir, path), JSON.stringify(content));
 	}
+
 	const lines: string[] = [];
 	const logger = createLogger({ level: "warn", clock: nodeClock, write: (line) => void lines.push(line) });
 	const { services, checks, ttlStates } = await createDiskStore(nodeDisk, dir, logger, consulRecords).load();
@@ -33,6 +35,7 @@ it("takes over the services and checks in a Consul agent's data directory", asyn
 			},
 		},
 	]);
+
 	const byId = Object.fromEntries(
 		checks.map(({ registered, current }) => [current.checkId, { ...registered, content: current }]),
 	);

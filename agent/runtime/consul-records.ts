@@ -2,9 +2,9 @@ import { isMaintenanceCheck } from "../../lib/api/index.ts";
 import { fromPlainData } from "../../lib/json/index.ts";
 import type { ForeignRecords } from "../local/index.ts";
 import {
+	buildServiceRegistration,
 	checkFields,
 	type RegistrationRules,
-	buildServiceRegistration,
 	serviceFields,
 	standaloneCheck,
 } from "../registration/index.ts";

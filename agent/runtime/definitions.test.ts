@@ -41,6 +41,7 @@ it("reads a service from a file like the same service in a request", () => {
 		],
 	};
 	const rules = { source: "api", lenient: false, scriptChecks: false } as const;
+
 	expect(services).toEqual([parseServiceRegistration(JSON.stringify(body), rules)]);
 });
 

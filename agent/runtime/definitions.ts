@@ -2,13 +2,13 @@ import { slicePauses } from "../../lib/async/in-slices.ts";
 import { type Steps, withoutPause } from "../../lib/async/steps.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { nodeClock } from "../../lib/node/index.ts";
-import { toCheckFields, type RuntimeConfig, toServiceFields } from "../config/index.ts";
+import { type RuntimeConfig, toCheckFields, toServiceFields } from "../config/index.ts";
 import type { Batch, RunningLocalAgent } from "../local/index.ts";
 import {
-	type CheckPlan,
-	type RegistrationRules,
 	assertScriptsAllowed,
 	buildServiceRegistration,
+	type CheckPlan,
+	type RegistrationRules,
 	type ServiceRegistration,
 	standaloneCheck,
 } from "../registration/index.ts";
@@ -30,7 +30,9 @@ export function* parseDefinitions(config: RuntimeConfig, scriptChecks: boolean):
 
 	const services: ServiceRegistration[] = [];
 	for (const definition of config.services) {
-		services.push(withNamedErrors(definition, "service", () => buildServiceRegistration(toServiceFields(definition), rules)));
+		services.push(
+			withNamedErrors(definition, "service", () => buildServiceRegistration(toServiceFields(definition), rules)),
+		);
 		yield;
 	}
 

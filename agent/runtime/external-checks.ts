@@ -65,7 +65,9 @@ async function checkAll({ catalog, health }: Endpoints, signal: AbortSignal): Pr
 
 	const { node, id, address, datacenter, taggedAddresses, meta } = found.node;
 	const nodeFields = { node, id, address, datacenter, taggedAddresses, meta, skipNodeUpdate: true };
-	const knownStatuses = new Map((await health.node(externalNode, readOptions)).value.map(({ checkId, status }) => [checkId, status]));
+	const knownStatuses = new Map(
+		(await health.node(externalNode, readOptions)).value.map(({ checkId, status }) => [checkId, status]),
+	);
 
 	const check = async (service: ServiceContent) => {
 		const checkId = `service:${service.id}`;
@@ -77,7 +79,10 @@ async function checkAll({ catalog, health }: Endpoints, signal: AbortSignal): Pr
 		if (outcome.status === knownStatuses.get(checkId) || signal.aborted) return;
 
 		const names = { checkId, name: "Accepts connections", serviceId: service.id, serviceName: service.service };
-		await catalog.register({ ...nodeFields, checks: [{ ...serfHealth, ...names, type: "tcp", ...outcome }] }, writeOptions);
+		await catalog.register(
+			{ ...nodeFields, checks: [{ ...serfHealth, ...names, type: "tcp", ...outcome }] },
+			writeOptions,
+		);
 	};
 
 	// An imported route that only redirects or rejects requests has no port.

@@ -17,6 +17,7 @@ async function setUp(registrationCount = 0) {
 	const dir = mkdtempSync(join(tmpdir(), "disco-guard-"));
 	const lock = await lockDir(dir);
 	for (const name of ["node-id", "raft-id"]) writeFileSync(join(dir, name), `${name}\n`);
+
 	const lines: string[] = [];
 	const calls: string[] = [];
 	const clock = new FakeClock();
@@ -31,6 +32,7 @@ async function setUp(registrationCount = 0) {
 		clock,
 		logger: createLogger({ level: "info", clock, write: (line) => lines.push(line) }),
 	});
+
 	ends.push(lock.release, () => rmSync(dir, { recursive: true, force: true }));
 	await guard.check();
 	return { dir, lines, calls, look: guard.check };

@@ -56,7 +56,10 @@ export interface GuardDependencies {
  * from memory. The agent would not notice such a loss otherwise, because the operating system keeps deleted files until
  * they are closed, and everything would be lost at the next start.
  */
-export function guardDataDir(deps: GuardDependencies): { readonly check: () => Promise<void>; readonly stop: () => void } {
+export function guardDataDir(deps: GuardDependencies): {
+	readonly check: () => Promise<void>;
+	readonly stop: () => void;
+} {
 	const { dir, lock, disk, clock, logger } = deps;
 	const contents = new Map<string, Uint8Array>();
 	let device: number | undefined;

@@ -1,4 +1,4 @@
-export { type SnapshotContent, savedServers, readSnapshotContent, summarizeSnapshot } from "../snapshot/index.ts";
+export { readSnapshotContent, type SnapshotContent, savedServers, summarizeSnapshot } from "../snapshot/index.ts";
 export { banner } from "./banner.ts";
 export { checkDefinitions } from "./definitions.ts";
 export { type RecoveredServer, reachableServers, recoverServer } from "./recover-server.ts";

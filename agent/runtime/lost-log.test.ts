@@ -24,13 +24,16 @@ it("refuses to start a server whose log is gone, unless it has a new identity", 
 	await begun();
 	await start("a", "dc1");
 	rmSync(join(dir, "raft/vote"));
+
 	await expect(start("a", "dc1")).rejects.toThrow(
 		/raft is missing or empty, .* to start a single server with an empty state, remove /,
 	);
+
 	rmSync(join(dir, "raft"), { recursive: true });
 	await expect(start("a", "dc1")).rejects.toMatchObject({ code: "LOG_MISSING" });
 	await (await start("b", "dc1")).begun();
 	await expect(start("b", "dc1")).rejects.toMatchObject({ code: "LOG_MISSING" });
+
 	rmSync(join(dir, "raft-id"));
 	await start("b", "dc1");
 });
@@ -45,6 +48,7 @@ it("refuses to start a server with the log of another datacenter", async () => {
 		code: "DATACENTER_CHANGED",
 		message: expect.stringContaining("Start it with -datacenter=dc1"),
 	});
+
 	await start("a", "dc1");
 	// The datacenter is renamed.
 	rmSync(join(dir, "raft-id"));
@@ -58,12 +62,14 @@ it("does not open the data of a secure cluster without access control", async ()
 	await (await start("a", "dc1", "required")).begun();
 	await start("a", "dc1");
 	await (await start("a", "dc1", "enforced")).begun();
+
 	// The cluster has gone back one stage.
 	await start("a", "dc1", "counted");
 	await expect(start("a", "dc1")).rejects.toMatchObject({
 		code: "IDENTITY_MISSING",
 		message: expect.stringMatching(/identity.json is missing.*Restore the file/),
 	});
+
 	// Apply the remedy that the error message suggests.
 	rmSync(join(dir, "raft-id"));
 	await start("a", "dc1");

@@ -18,7 +18,11 @@ export async function recoverNodeId(config: RuntimeConfig, logger: Logger): Prom
 	const dir = join(config.dataDir, "raft");
 	const onRepaired = (text: string) => logger.error(text);
 	const servers = await storedServers({ disk: nodeDisk, dir, random: nodeRandom, onRepaired });
-	return findOwnServerId(servers, hostPort(config.advertiseAddress, config.ports.server), join(config.dataDir, "node-id"));
+	return findOwnServerId(
+		servers,
+		hostPort(config.advertiseAddress, config.ports.server),
+		join(config.dataDir, "node-id"),
+	);
 }
 
 export function findOwnServerId(servers: readonly Server[], address: string, file: string): string | undefined {

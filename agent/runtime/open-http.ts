@@ -5,7 +5,12 @@ import { fileURLToPath } from "node:url";
 import { writeFileAtomic } from "../../lib/node/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import type { DnsServer } from "../dns/index.ts";
-import { createHttpServer, type HttpListenAddress, type HttpServerOptions, type ComputeVerdict } from "../http/index.ts";
+import {
+	type ComputeVerdict,
+	createHttpServer,
+	type HttpListenAddress,
+	type HttpServerOptions,
+} from "../http/index.ts";
 import type { LocalAgent } from "../local/index.ts";
 import type { ServerPermissions } from "../security/authorization/index.ts";
 import { allowAll } from "../security/policy/index.ts";
@@ -22,7 +27,7 @@ import type { OwnDatacenter } from "./own-datacenter.ts";
 import { createOwnKeysReader } from "./own-keys.ts";
 import type { RpcTls } from "./rpc-tls.ts";
 import { selfBody } from "./self.ts";
-import { countProblems, createJudge, createIncidentRecorder } from "./verdict/index.ts";
+import { countProblems, createIncidentRecorder, createJudge } from "./verdict/index.ts";
 
 /** The parts of the agent that the HTTP API uses. */
 export interface HttpDependencies {
@@ -128,7 +133,11 @@ export async function openHttp(context: AgentContext, deps: HttpDependencies): P
  * Returns the function that computes the cluster's status. On a server, it also starts the status metrics and the
  * recording of incidents.
  */
-function openVerdict(context: AgentContext, deps: HttpDependencies, notifyFailures: () => readonly string[]): ComputeVerdict {
+function openVerdict(
+	context: AgentContext,
+	deps: HttpDependencies,
+	notifyFailures: () => readonly string[],
+): ComputeVerdict {
 	const { config, active, consumers, metrics, clock, logger, opened } = context;
 	const { server } = deps.datacenter;
 	const readKeys = createOwnKeysReader(context, deps.datacenter);
@@ -186,7 +195,8 @@ function cacheOptions({ server }: OwnDatacenter): HttpServerOptions["cache"] {
 			leadership?.observe(changed);
 			server.onAccess(changed);
 		},
-		hasLastingPermissions: (token) => server.permissions === undefined || hasNonExpiringPermissions(server.permissions, token),
+		hasLastingPermissions: (token) =>
+			server.permissions === undefined || hasNonExpiringPermissions(server.permissions, token),
 	};
 }
 
@@ -239,7 +249,8 @@ function describeSelf({ config, active, nodeId }: AgentContext, { datacenter, lo
 		etcd: etcd && (() => etcd.log.figures()),
 		leaderAddress: server?.cluster.leaderAddress,
 		peerAddresses: server?.cluster.peerAddresses,
-		knownServerCount: () => aliveServers(serversInDatacenter(pool?.members() ?? [], config.datacenter), config.nodeName).length,
+		knownServerCount: () =>
+			aliveServers(serversInDatacenter(pool?.members() ?? [], config.datacenter), config.nodeName).length,
 		knownDatacenterCount: server && (() => server.datacenters.names().length),
 		leaderChangeCount: server?.cluster.leaderChangeCount,
 		nameConflicts: () => pool?.nameConflicts() ?? [],

@@ -11,10 +11,10 @@ import {
 } from "../local/index.ts";
 import { waitForAclIndex } from "./acl-settings.ts";
 import type { AgentContext } from "./agent-context.ts";
+import { startCheckHandover, withInheritedStatuses } from "./check-handover.ts";
 import { waitAtMost } from "./closers.ts";
 import { consulRecords } from "./consul-records.ts";
 import { applyDefinitions } from "./definitions.ts";
-import { startCheckHandover, withInheritedStatuses } from "./check-handover.ts";
 import { consulService, nodeIdentity, serfHealth } from "./node-entry.ts";
 import type { OwnDatacenter } from "./own-datacenter.ts";
 

@@ -11,7 +11,7 @@ import type { AgentContext } from "./agent-context.ts";
 import { type ClientConnection, clientEndpoints } from "./client-endpoints.ts";
 import { recordRegistrationUses, reportUses } from "./credentials/index.ts";
 import { countClientCalls, countMemberEvents } from "./metrics/index.ts";
-import { staleAddressesTag, ownMember } from "./node-entry.ts";
+import { ownMember, staleAddressesTag } from "./node-entry.ts";
 import { type LanPool, openPool } from "./pool/index.ts";
 import type { RpcTls } from "./rpc-tls.ts";
 import { createTraceExporter } from "./send-telemetry.ts";

@@ -8,7 +8,10 @@ import type { OwnDatacenter } from "./own-datacenter.ts";
 export type OwnKeysReader = (prefix: string, signal: ReadOptions["signal"]) => Promise<Result<readonly KvRecord[]>>;
 
 /** A server reads its own state directly. A client agent needs a token that may read the keys. */
-export function createOwnKeysReader(context: AgentContext, { server, endpoints, permissions }: OwnDatacenter): OwnKeysReader {
+export function createOwnKeysReader(
+	context: AgentContext,
+	{ server, endpoints, permissions }: OwnDatacenter,
+): OwnKeysReader {
 	return (prefix, signal) => {
 		const token = server === undefined && permissions !== undefined ? clientToken(context) : "";
 

@@ -19,12 +19,14 @@ function start(build: string, failure?: string, refusesRenewals = false) {
 	const log = new ConsumerLog(clock, "n1");
 	const sent: string[] = [];
 	const reports: { Clients?: unknown[]; Tools: unknown[]; ToolsValidMs: number; SentMs: number }[] = [];
+
 	const report = async (node: string, encoded: string) => {
 		sent.push(node);
 		reports.push(JSON.parse(encoded));
 		if (refusesRenewals && !encoded.includes("SentMs")) throw new Error("Tools must be a list");
 		if (failure !== undefined) throw new Error(failure);
 	};
+
 	const stop = reportConsumers({
 		log,
 		node: "n1",
@@ -34,6 +36,7 @@ function start(build: string, failure?: string, refusesRenewals = false) {
 		endpoints: { consumers: { report } } as unknown as Endpoints,
 		members: () => [{ tags: { role: "consul", build } }],
 	});
+
 	return { clock, log, sent, reports, stop };
 }
 
@@ -71,11 +74,13 @@ it("does not let many clients delay a balancer's state, and repeats it for a new
 	await clock.advanceAsync(1_000);
 	log.recordAnnouncement({ ...balancer, Summary: "second" }, "127.0.0.1");
 	await clock.advanceAsync(200);
+
 	expect(reports).toMatchObject([
 		{ Clients: { length: 5_000 } },
 		{ Tools: [{ Summary: "second" }], ToolsValidMs: 6_000 },
 	]);
 	expect(reports[1]).not.toHaveProperty("Clients");
+
 	await clock.advanceAsync(4_000);
 	expect(reports).toHaveLength(4);
 	stop();

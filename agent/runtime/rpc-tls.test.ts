@@ -82,6 +82,7 @@ async function startServer(
 	const tls = createRpcTls(config, logger);
 	const raft: string[] = [];
 	const table = [served(methods.ping, async () => ({})), served(methods.leader, async () => "x".repeat(3_000_000))];
+
 	const listener = await listenOnServerPort({
 		network: nodeNetwork,
 		clock: nodeClock,
@@ -98,6 +99,7 @@ async function startServer(
 		...port,
 		...tls,
 	});
+
 	ends.push(() => listener.close());
 	return { port: listener.local.port, tls, lines, raft };
 }
@@ -147,16 +149,19 @@ describe("TLS between agents", () => {
 		const query = { ...methods.leader.argument.zero, Datacenter: "dc1" };
 		const many = Array.from({ length: 5 }, () => client.rpc.call(methods.leader, query, { timeoutMs: 20_000 }));
 		for (const text of await Promise.all(many)) expect(text).toHaveLength(3_000_000);
+
 		const other = clientOf(configOf(serverPair, verifyAll), server);
 		const raft = await other.network.connect(other.to, { timeoutMs: 5_000 });
 		await raft.write(Buffer.from("\u0001hello"));
 		expect((await raft.incoming[Symbol.asyncIterator]().next()).value.toString()).toBe("hello");
+
 		await raft.close();
 		const archive = "a".repeat(2_000_000);
 		const snapshot = await client.network.connect(client.to, { timeoutMs: 5_000, halfOpen: true });
 		await snapshot.write(Buffer.from("\u0005"));
 		await snapshot.write(Buffer.from(archive));
 		await snapshot.endWrite?.();
+
 		expect(await textOf(snapshot)).toBe(archive);
 		await snapshot.close();
 		expect([...server.lines, ...client.lines, ...other.lines]).toEqual([]);
@@ -175,6 +180,7 @@ describe("TLS between agents", () => {
 			servername: "server.dc1.consul",
 			ALPNProtocols: [protocol],
 		});
+
 		await once(socket, "secureConnect");
 		if (text === "") {
 			// The server replies to a yamux ping.
@@ -185,6 +191,7 @@ describe("TLS between agents", () => {
 			socket.write(text);
 			expect((await once(socket, "data")).toString()).toBe(text);
 		}
+
 		socket.destroy();
 	});
 
@@ -312,14 +319,17 @@ describe("TLS between agents", () => {
 		const server = await startServer(configOf(serverPair, verifyAll));
 		const client = clientOf(configOf(clientPair, verifyAll), server);
 		expect(await client.ping()).toEqual({});
+
 		server.tls.prepare(configOf(others.issue(["server.dc1.consul"]), verifyAll, others.cert))();
 		expect(await client.ping()).toEqual({});
 		await expect(clientOf(configOf(clientPair, verifyAll), server).ping()).rejects.toThrow(
 			/not issued by any CA in ca_file/,
 		);
+
 		const renewed = configOf(others.issue(["client.dc1.consul"]), verifyAll, others.cert);
 		expect(await clientOf(renewed, server).ping()).toEqual({});
 		client.tls.prepare(renewed)();
+
 		const again = new RpcClient({ network: client.network, clock: nodeClock, to: client.to });
 		ends.push(() => again.close());
 		expect(await again.call(methods.ping, {}, { timeoutMs: 20_000 })).toEqual({});
@@ -331,6 +341,7 @@ describe("TLS between agents", () => {
 		const closeRefused = server.tls.judge(({ subjectAltName = "" }) =>
 			removed !== "" && subjectAltName.includes(removed) ? "it was removed" : undefined,
 		);
+
 		const open = async (pair: TestPair) => {
 			const client = clientOf(configOf(pair, verifyAll), server);
 			const connection = await client.network.connect(client.to, { timeoutMs: 5_000 });
@@ -339,12 +350,14 @@ describe("TLS between agents", () => {
 			await incoming.next();
 			return { connection, incoming };
 		};
+
 		const gone = await open(ours.issue(["server.dc1.consul", "gone.example"]));
 		const other = await open(serverPair);
 		closeRefused();
 		removed = "gone.example";
 		closeRefused();
 		expect((await gone.incoming.next()).done).toBe(true);
+
 		await other.connection.write(Buffer.from("again"));
 		expect((await other.incoming.next()).value?.toString()).toBe("again");
 		await other.connection.close();
@@ -355,12 +368,14 @@ describe("TLS between agents", () => {
 		const client = clientOf(configOf(clientPair, verifyAll, ours.cert), server);
 		const both = { ca: [ours.cert, others.cert], cert: clientPair.cert, key: clientPair.key };
 		let replaced = 0;
+
 		const trusting = (ca: readonly string[]) => {
 			const config = configOf(clientPair, verifyAll);
 			const internalRpc = { ...config.tls.internalRpc, caFile: "", texts: { ...both, ca } };
 			client.tls.prepare({ ...config, tls: { ...config.tls, internalRpc } })();
 			return replaced;
 		};
+
 		trusting([ours.cert]);
 		client.network.onChanged?.(async () => void replaced++);
 		expect(trusting([ours.cert, others.cert])).toBe(0);
@@ -423,6 +438,7 @@ describe("hostile peers", () => {
 	it("handshakes count among the 100 connections of an address", async () => {
 		const server = await startServer(configOf(serverPair, ""));
 		const sockets = await Promise.all(Array.from({ length: 100 }, () => plainSocket(server.port)));
+
 		await Promise.all(
 			sockets.map((socket) => {
 				// Send a yamux ping. Once it has been acknowledged, the connection has no time limit.
@@ -430,6 +446,7 @@ describe("hostile peers", () => {
 				return once(socket, "data");
 			}),
 		);
+
 		const client = clientOf(configOf(clientPair, "verify_outgoing = true"), server);
 		await expect(client.ping()).rejects.toMatchObject({ code: "CONNECTION_REFUSED" });
 		for (const socket of sockets) socket.destroy();
@@ -457,6 +474,7 @@ it("a server logs nothing when another agent reads the dates of its certificate"
 			return admitted;
 		},
 	});
+
 	ends.push(() => listener.close());
 	const found = await readServedCertificate("127.0.0.1", listener.local.port, { source: "port", isServerPort: true });
 	expect(found?.notAfterMs).toBeGreaterThan(Date.now());

@@ -3,7 +3,7 @@ import { createSecureContext, type SecureContext } from "node:tls";
 import type { Address, Connection, Network } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
-import { peekFirstByte, nodeClock, nodeNetwork } from "../../lib/node/index.ts";
+import { nodeClock, nodeNetwork, peekFirstByte } from "../../lib/node/index.ts";
 import {
 	type AcceptedTls,
 	connectTls,
@@ -211,8 +211,12 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 				acceptor.replace(acceptorFiles(loaded.files));
 
 				// Servers may soon reject our previous certificate, and their own certificates may come from a compromised CA.
-				const certificatesChanged = leafCertificate(before.files) !== leafCertificate(loaded.files) || dropsTrustedCa(before.files, loaded.files);
-				if (before.tls.verifyOutgoing !== loaded.tls.verifyOutgoing || (loaded.tls.verifyOutgoing && certificatesChanged))
+				const certificatesChanged =
+					leafCertificate(before.files) !== leafCertificate(loaded.files) || dropsTrustedCa(before.files, loaded.files);
+				if (
+					before.tls.verifyOutgoing !== loaded.tls.verifyOutgoing ||
+					(loaded.tls.verifyOutgoing && certificatesChanged)
+				)
 					replaced = Promise.all(listeners.map((listener) => listener()));
 				if (loaded.tls.verifyIncoming) for (const connection of plain) void connection.close();
 			};
@@ -227,10 +231,7 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 function authorizeConnection(
 	{ tls, ...current }: TlsState,
 	accepted: AcceptedTls,
-	{
-		isNative,
-		clientCas,
-	}: { readonly isNative: boolean; readonly clientCas: readonly X509Certificate[] },
+	{ isNative, clientCas }: { readonly isNative: boolean; readonly clientCas: readonly X509Certificate[] },
 ): AdmittedConnection {
 	const { connection, certificate, fault, protocol = "" } = accepted;
 	if (certificate === undefined && (tls.verifyIncoming || isNative)) throw refusalError(fault);

@@ -1,9 +1,9 @@
 import type { Trace } from "../../lib/api/index.ts";
 import {
 	buildMetricFamilies,
-	reportToFamilies,
 	processMetrics,
 	processReadings,
+	reportToFamilies,
 	unusedFamilies,
 } from "../../lib/metrics/index.ts";
 import { destinationsIn } from "../../lib/telemetry/destinations.ts";
@@ -42,7 +42,12 @@ export function sendMetrics({ config, metrics, clock, logger }: AgentContext): P
  * Returns a function that sends traces to the configured OTLP receivers. If there are none, the sender's code is never
  * loaded.
  */
-export function createTraceExporter({ config, clock, logger, opened }: AgentContext): (traces: readonly Trace[]) => Promise<void> {
+export function createTraceExporter({
+	config,
+	clock,
+	logger,
+	opened,
+}: AgentContext): (traces: readonly Trace[]) => Promise<void> {
 	const destinations = [...config.telemetry.destinations, ...destinationsIn(process.env)];
 	if (!destinations.some(({ kind }) => kind === "otlp")) return async () => {};
 

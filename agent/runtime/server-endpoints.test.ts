@@ -169,6 +169,7 @@ describe("reads and writes", () => {
 			write,
 		);
 		await endpoints.catalog.register(registration("b", { service: service("web"), checks: [check] }), write);
+
 		const nodes = async (criteria: object) =>
 			(await endpoints.health.service("web", { ...at, ...criteria })).value.map(({ node }) => node.node);
 		expect(await nodes({})).toEqual(["a", "b"]);
@@ -176,9 +177,11 @@ describe("reads and writes", () => {
 		expect(await nodes({ tags: ["red", "blue"] })).toEqual([]);
 		expect(await nodes({ passing: true })).toEqual(["a"]);
 		expect(await nodes({ nodeMeta: { zone: "1" } })).toEqual(["a"]);
+
 		const question = { ...at, passing: true } as const;
 		const first = await endpoints.health.service("web", question);
 		expect((await endpoints.health.service("web", question)).value).toBe(first.value);
+
 		await endpoints.catalog.register(registration("c", { service: service("other") }), write);
 		expect((await endpoints.health.service("web", question)).value).toBe(first.value);
 	});

@@ -8,9 +8,9 @@ import type { AclEndpoints, Endpoints, Explain, GuardedEndpoints } from "../endp
 import { encodeCommand } from "../fsm/index.ts";
 import type { Server } from "../raft/index.ts";
 import { callServer, createForwardingEndpoints, createGrpcService, methods, routeToDatacenters } from "../rpc/index.ts";
-import { type ServerPermissions, remoteTokenMapper } from "../security/authorization/index.ts";
+import { remoteTokenMapper, type ServerPermissions } from "../security/authorization/index.ts";
 import type { StateStore } from "../state/index.ts";
-import { type ReplaceableAccess, openAccess } from "./access.ts";
+import { openAccess, type ReplaceableAccess } from "./access.ts";
 import { waitForAclIndex } from "./acl-settings.ts";
 import { guardMemory, watchCapacity } from "./capacity/index.ts";
 import { waitAtMost } from "./closers.ts";

@@ -18,13 +18,13 @@ import { aliveServers, serversInDatacenter } from "./cluster/index.ts";
 import { openContainerDns } from "./container-listeners.ts";
 import {
 	type AutoEncrypt,
+	fileRenewalAdvice,
 	gossipAddresses,
 	keepIdentity,
 	keepIncarnation,
 	openAgentTokens,
 	openTokensFile,
 	serverRenewalAdvice,
-	fileRenewalAdvice,
 	startAutoEncrypt,
 	watchCertificates,
 } from "./credentials/index.ts";

@@ -12,7 +12,7 @@ import { MemoryLog, type Peer, type ReplicatedLog } from "../raft/index.ts";
 import { StateStore } from "../state/index.ts";
 import { logBudgetBytes } from "./capacity/budget.ts";
 import { requireRoomForSnapshots } from "./capacity/memory-guard.ts";
-import { type EtcdEngine, createEtcdEngine, type RaftEngine, createRaftEngine } from "./cluster/index.ts";
+import { createEtcdEngine, createRaftEngine, type EtcdEngine, type RaftEngine } from "./cluster/index.ts";
 
 /** A server's state and the log that changes it. */
 export interface StateEngine {

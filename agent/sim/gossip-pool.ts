@@ -8,7 +8,7 @@ import {
 	serfSettings,
 } from "../gossip/index.ts";
 import { NodeDirectory } from "../gossip/swim/node-directory.ts";
-import { addressBytes, toNodeState, type PoolNode } from "../gossip/swim/pool-node.ts";
+import { addressBytes, type PoolNode, toNodeState } from "../gossip/swim/pool-node.ts";
 import type { Simulation } from "./simulation.ts";
 
 export interface GossipPoolOptions {

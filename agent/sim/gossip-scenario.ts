@@ -89,7 +89,8 @@ class ScenarioRun {
 		this.#checkEvents();
 		const falseDeaths = this.#pool.accusations.filter(({ isFalse }) => isFalse).length;
 		const forbidsFalseDeaths = faults.every((fault) => fault === "clock" || fault === "leave" || fault === "crash");
-		if (forbidsFalseDeaths && falseDeaths > 0) this.#violations.push(`${falseDeaths} healthy members were declared failed`);
+		if (forbidsFalseDeaths && falseDeaths > 0)
+			this.#violations.push(`${falseDeaths} healthy members were declared failed`);
 
 		const simulatedSeconds = this.#simulation.clock.monotonicMs() / 1000;
 		const { packets, bytes } = this.#pool.sent();

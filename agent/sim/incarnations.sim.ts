@@ -2,10 +2,10 @@ import { expect, it } from "vitest";
 import { silentLogger } from "../../lib/log/index.ts";
 import { Serf, serfSettings, swimPresets } from "../gossip/index.ts";
 import {
-	type IncarnationChoice,
 	followIncarnations,
-	readIncarnation,
+	type IncarnationChoice,
 	incarnationTags,
+	readIncarnation,
 	withoutOtherIncarnations,
 } from "../security/identity/index.ts";
 import { Simulation } from "./index.ts";
@@ -39,6 +39,7 @@ async function startPool(seed: number) {
 				.members()
 				.map((member) => ({ ...member, tags: Object.fromEntries(member.tags) }))
 				.sort((a, b) => Number(b.name === name) - Number(a.name === name));
+
 		const follower = followIncarnations(start, {
 			isServer,
 			members,
@@ -49,6 +50,7 @@ async function startPool(seed: number) {
 			clock,
 			logger: { ...silentLogger, error: () => void reports.add(name) },
 		});
+
 		const framing = {
 			random,
 			label: "",
@@ -74,6 +76,7 @@ async function startPool(seed: number) {
 			matches: () => false,
 			onEvent: () => follower.changed(),
 		});
+
 		await serf.start();
 		function write(): void {
 			const history = used.get(name) ?? [];
@@ -83,6 +86,7 @@ async function startPool(seed: number) {
 			used.set(name, history);
 			clock.after(500, write);
 		}
+
 		write();
 		// An agent that is down or partitioned does not reply.
 		for (const other of others) serf.join([{ host: hostOf(other), port }], { ignoreOld: true }).catch(() => undefined);
@@ -107,6 +111,7 @@ it.each(seeds)(
 		crash("c1", "new");
 		await boot("c1", "s1");
 		await run(40_000);
+
 		expect(Object.fromEntries(used)).toEqual({
 			s1: [0],
 			s2: [0],

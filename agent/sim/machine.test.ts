@@ -64,12 +64,14 @@ it("a stream to a paused machine stands still", async () => {
 			for await (const chunk of connection.incoming) log.push(text(chunk));
 		})();
 	});
+
 	const connecting = a.network.connect(far, { timeoutMs: 1000 });
 	await simulation.run(5);
 	const connection = await connecting;
 	simulation.pause(far.host);
 	await connection.write(bytes("hello"));
 	await simulation.run(50);
+
 	expect(log).toEqual([]);
 	simulation.resume(far.host);
 	await simulation.run(0);

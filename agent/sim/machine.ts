@@ -135,7 +135,9 @@ export class Machine {
 			},
 			listen: (local, onConnection) =>
 				network.listen(local, (connection) =>
-					this.#runOrHold(this.#holdsArrivals, this.#heldArrivals, () => onConnection(this.#wrapConnection(connection))),
+					this.#runOrHold(this.#holdsArrivals, this.#heldArrivals, () =>
+						onConnection(this.#wrapConnection(connection)),
+					),
 				),
 			connect: async (to, options) => {
 				const connection = await network.connect(to, options);

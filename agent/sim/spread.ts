@@ -39,7 +39,10 @@ export async function watchSpread(
 	for (;;) {
 		const elapsedMs = simulation.clock.monotonicMs() - startMs;
 		const known = options.known();
-		while (reachedAtMs.length < spreadShares.length && known >= options.wanted * (spreadShares[reachedAtMs.length] as number))
+		while (
+			reachedAtMs.length < spreadShares.length &&
+			known >= options.wanted * (spreadShares[reachedAtMs.length] as number)
+		)
 			reachedAtMs.push(elapsedMs);
 
 		if (reachedAtMs.length === spreadShares.length || elapsedMs >= options.limitMs) break;

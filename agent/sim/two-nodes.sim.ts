@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { between } from "../../lib/env/testing/index.ts";
 import type { StateMachine } from "../raft/index.ts";
 import { LocalLog } from "../raft/testing/local-log.ts";
-import { Simulation, type MachineEnvironment } from "./index.ts";
+import { type MachineEnvironment, Simulation } from "./index.ts";
 
 const addresses = ["10.0.0.1", "10.0.0.2"] as const;
 const port = 8300;

@@ -56,11 +56,13 @@ it("removes old backups when space is short, but never the newest, and then fail
 		"s1",
 		fakeDisk(() => sizeBytes),
 	);
+
 	for (let hour = 1; hour <= 8; hour++) await backups.add(at(hour), 24);
 	const kept = await backups.list();
 	expect(kept.length).toBeGreaterThan(1);
 	expect(kept.length).toBeLessThan(5);
 	expect(kept.at(-1)?.timeMs).toBe(8 * 3_600_000);
+
 	sizeBytes = 2 * valueBytes;
 	await expect(backups.add(at(9), 24)).rejects.toMatchObject({ code: "BACKUP_NO_SPACE" });
 	expect(await readdir(dir)).toContain("s1-19700101T080000Z.snap");

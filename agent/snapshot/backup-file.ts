@@ -5,7 +5,7 @@ import { pipeline } from "node:stream";
 import { createGunzip } from "node:zlib";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { decodeSnapshot } from "../fsm/index.ts";
-import { type ArchiveHead, encodeStreamedArchive, computeStateOffset } from "./archive.ts";
+import { type ArchiveHead, computeStateOffset, encodeStreamedArchive } from "./archive.ts";
 
 /** Size of the pieces that are read from files. Decoding one takes a few milliseconds. */
 const pieceBytes = 256 * 1024;

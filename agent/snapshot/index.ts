@@ -2,6 +2,6 @@
 
 export { type Backup, backupDir } from "./backup-directory.ts";
 export { convertToConsulArchive } from "./consul/consul-archive.ts";
-export { type SnapshotContent, readSnapshotContent } from "./content.ts";
+export { readSnapshotContent, type SnapshotContent } from "./content.ts";
 export { snapshotEndpoints } from "./snapshot.ts";
 export { savedServers, summarizeSnapshot } from "./summary.ts";

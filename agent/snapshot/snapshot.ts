@@ -7,7 +7,7 @@ import { consulInternalRecords } from "../../lib/formats/consul-records.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { nodeClock } from "../../lib/node/index.ts";
 import { requireDataFormat, type Server, type ServerPool, type SnapshotEndpoints } from "../endpoints/index.ts";
-import { type CommandResult, encodeRestoreOptions, decodeSnapshotRecords, createStateMachine } from "../fsm/index.ts";
+import { type CommandResult, createStateMachine, decodeSnapshotRecords, encodeRestoreOptions } from "../fsm/index.ts";
 import type { ReplicatedLog } from "../raft/index.ts";
 import { globalManagement } from "../security/policy/index.ts";
 import { decodeArchive, encodeArchive } from "./archive.ts";
@@ -76,7 +76,9 @@ export function snapshotEndpoints(
 			await server.admit(options);
 			return restores.run(async () => {
 				const { meta, state } = await decodeArchive(archive);
-				const pieces = isConsulState(state) ? await convertFromConsul(state) : await inSlices(validateAndSplit(state), clock);
+				const pieces = isConsulState(state)
+					? await convertFromConsul(state)
+					: await inSlices(validateAndSplit(state), clock);
 				const giveWay = () => pause(0, clock);
 				await log.restore({ pieces, newestIndex: meta.Index, giveWay, ...restoreOptionsFor(options.token) });
 			});

@@ -66,17 +66,21 @@ it("has the same state in the end, whenever later writes come and whatever the h
 	const { store, slices } = createFilledStore();
 	const other = createFilledStore().store;
 	const both = [store, other];
+
 	// These values fill the history, so that its eviction order matters.
 	const value = new Uint8Array(100_000);
 	let index = 9_000;
+
 	const write = (make: () => KvWrite) => {
 		const change = make();
 		index++;
 		for (const each of both) each.kvWrite(index, change, origin);
 	};
+
 	const set = (flags: number): KvWrite => ({ operation: "set", key: anyKey(), value, flags: BigInt(flags) });
 	const anyKey = () => `app/${Math.floor(random.next() * keyCount)}`;
 	let unsettled = 0;
+
 	for (let round = 0; round < 2; round++) {
 		for (let number = 0; number < keyCount; number++)
 			write(() => ({ operation: "set", key: `app/${number}`, value, flags: BigInt(index) }));
@@ -102,12 +106,17 @@ it("has the same state in the end, whenever later writes come and whatever the h
 		}
 		if (round === 0) expect(content(store)).toBe(content(other));
 	}
+
 	expect(content(store)).toBe(content(other));
 	expect(unsettled).toBeGreaterThan(100);
 });
 
 it("completes the delete within the next write or snapshot that does not wait", () => {
-	const [{ store }, { store: other }, { store: third }] = [createFilledStore(), createFilledStore(), createFilledStore()];
+	const [{ store }, { store: other }, { store: third }] = [
+		createFilledStore(),
+		createFilledStore(),
+		createFilledStore(),
+	];
 	for (const each of [store, other]) each.kvWrite(9_000, { operation: "delete-tree", prefix: "app/" }, origin);
 	third.txn(9_000, [deleteAll], origin);
 	expect([...other.snapshot().records]).toEqual([...third.snapshot().records]);
@@ -119,16 +128,19 @@ it("completes the delete within the next write or snapshot that does not wait", 
 it("wakes only the queries that watch a deleted key, or a prefix at or next to one", () => {
 	const { store, slices } = createFilledStore();
 	const woken: string[] = [];
+
 	const wait = (name: string, read: (watchSet: WatchSet) => unknown) => {
 		const watchSet = new WatchSet();
 		read(watchSet);
 		watchSet.wait(() => woken.push(name));
 	};
+
 	for (const key of ["app", "app/12", "app/none", "b"]) wait(`key ${key}`, (watchSet) => store.kvGet(key, watchSet));
 	for (const prefix of ["", "app", "app/12", "app/none", "b"])
 		wait(`prefix ${prefix}`, (watchSet) => withoutPause(store.kvList(prefix, watchSet)));
 	store.kvWrite(9_000, { operation: "delete-tree", prefix: "app/" });
 	while (slices.length > 0) slices.shift()?.();
+
 	// As in Consul, an empty prefix is affected by changes to its neighboring keys.
 	expect(woken.sort()).toEqual(["key app/12", "prefix ", "prefix app", "prefix app/12", "prefix app/none"]);
 });

@@ -4,8 +4,8 @@ import type {
 	EnrollmentContent,
 	EnrollmentRecord,
 	EnrollmentSnapshotRecord,
-	LegacyEnrollmentContent,
 	JoinTokenRecord,
+	LegacyEnrollmentContent,
 } from "./enrollment-records.ts";
 import { deepFreeze } from "./freeze.ts";
 import type { QueryResult } from "./records.ts";

@@ -24,9 +24,11 @@ function createFilledStore() {
 		store.kvWrite(++index, { operation: "set", key, value: new Uint8Array([1]), flags: BigInt(index) });
 	for (let at = 0; at < count; at += 2) put(`a/é${at}`);
 	for (let at = 0; at < count; at += 2) put(`a/${at}`);
+
 	const checks = (ids: readonly number[], status: "passing" | "critical" = "passing") =>
 		store.register(++index, registration("n1", { checks: ids.map((id) => checkContent(`C${id}`, { status })) }));
 	checks(Array.from({ length: count }, (_, at) => at));
+
 	const act = ({ number: at, kind }: { readonly number: number; readonly kind: string }) => {
 		if (kind === "put") {
 			put(`a/${at}`);
@@ -44,6 +46,7 @@ function createFilledStore() {
 			store.deregister(++index, { node: "n1", checkId: `C${at}` });
 		} else if (kind === "delete-tree") store.kvWrite(++index, { operation: "delete-tree", prefix: `a/${at}` });
 	};
+
 	return { store, act };
 }
 
@@ -56,11 +59,13 @@ it("after any changes, long lists are the same as freshly read ones", async () =
 				await inSlices(store.checksInState("any"), clock),
 				await inSlices(store.checksInState("passing"), clock),
 			];
+
 			await reads();
 			for (const each of changes) {
 				act(each);
 				if (each.isRead) await reads();
 			}
+
 			// These queries have the same results, and have never been run before.
 			const { value: checks } = store.nodeChecks("n1");
 			const { index } = withoutPause(store.checksInState("any"));
@@ -69,6 +74,7 @@ it("after any changes, long lists are the same as freshly read ones", async () =
 				{ index, value: checks },
 				{ index, value: checks.filter(({ status }) => status === "passing") },
 			];
+
 			// Vitest's own comparison takes seconds for this many records.
 			expect(isDeepStrictEqual(await reads(), expected)).toBe(true);
 		}),

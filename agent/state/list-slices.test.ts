@@ -16,6 +16,7 @@ function createFilledStore({ services = serviceCount, instances = instanceCount,
 	const clock = hurriedClock((slice) => slices.push(slice));
 	const store = new StateStore({ wakeSlices: (slice) => slices.push(slice), hashSecret: String });
 	let index = 0;
+
 	const register = (number: number, tag: string) => {
 		const id = `s${number}`;
 		const service = `service-${number % services}`;
@@ -31,6 +32,7 @@ function createFilledStore({ services = serviceCount, instances = instanceCount,
 			checks: [checkContent(id, { status: number % 50 === 0 ? "critical" : "passing", serviceId: id })],
 		});
 	};
+
 	for (let number = 0; number < instances; number++) register(number, "v1");
 	for (let node = 0; node < nodeCount; node++) {
 		store.register(++index, {
@@ -44,6 +46,7 @@ function createFilledStore({ services = serviceCount, instances = instanceCount,
 			checks: Array.from({ length: checks }, (_, number) => checkContent(`c${number}`, {})),
 		});
 	}
+
 	async function finish<Value>(value: Value | Promise<Value>, whenPausing = () => {}): Promise<Value> {
 		expect(value).toBeInstanceOf(Promise);
 		expect(slices.length).toBeGreaterThan(0);
@@ -58,18 +61,22 @@ function createFilledStore({ services = serviceCount, instances = instanceCount,
 		}
 		return done;
 	}
+
 	return { clock, store, slices, register, finish };
 }
 
 it("lists that are read in slices are the same as those that are read in one piece", async () => {
 	const [one, other] = [createFilledStore(), createFilledStore()];
 	const { clock, store, finish } = one;
+
 	const change = () => {
 		for (const { register } of [one, other]) register(7, "v2");
 	};
+
 	// Vitest's own comparison takes seconds for this many records.
 	const expectSame = (found: unknown, wanted: unknown) => expect(isDeepStrictEqual(found, wanted)).toBe(true);
 	expectSame(await finish(inSlices(store.services(), clock), change), withoutPause(other.store.services()));
+
 	const meta = { rack: "r1" };
 	expectSame(
 		await finish(inSlices(store.services(undefined, meta), clock)),
@@ -77,12 +84,15 @@ it("lists that are read in slices are the same as those that are read in one pie
 	);
 	expectSame(await finish(inSlices(store.allServices(), clock), change), withoutPause(other.store.allServices()));
 	expectSame(await finish(inSlices(store.allNodes(), clock), change), withoutPause(other.store.allNodes()));
+
 	const before = withoutPause(other.store.checksInState("any"));
 	expectSame(await finish(inSlices(store.checksInState("any"), clock), change), before);
 	const ofRack = withoutPause(other.store.checksInState("any", undefined, meta));
+
 	const removeNode = () => {
 		for (const { store: each } of [one, other]) each.deregister(200_000, { node: "n99" });
 	};
+
 	expectSame(await finish(inSlices(store.checksInState("any", undefined, meta), clock), removeNode), ofRack);
 	for (const status of ["any", "critical", "PASSING"])
 		expectSame(withoutPause(store.checksInState(status)), withoutPause(other.store.checksInState(status)));
@@ -100,9 +110,11 @@ it("wakes queries that began to wait while a list was read", async () => {
 		inSlices(store.checksInState("any", checks), clock),
 	];
 	const woken: number[] = [];
+
 	for (const [position, set] of sets.entries()) set.wait(() => woken.push(position));
 	await finish(Promise.all(reads));
 	expect(woken).toEqual([]);
+
 	register(7, "v2");
 	while (slices.length > 0) slices.shift()?.();
 	expect(woken.sort()).toEqual([0, 1, 2, 3]);
@@ -126,7 +138,10 @@ it("finds the instances at an address after any change", () => {
 const oneLongService = { services: 1, instances: 2_500, checks: 1 };
 
 it("reads a service with many instances as it was at the call, and does not remember an outdated list", async () => {
-	const [{ clock, store, register, finish }, other] = [createFilledStore(oneLongService), createFilledStore(oneLongService)];
+	const [{ clock, store, register, finish }, other] = [
+		createFilledStore(oneLongService),
+		createFilledStore(oneLongService),
+	];
 	const before = withoutPause(other.store.serviceInstances("service-0"));
 	const found = await finish(inSlices(store.serviceInstances("SERVICE-0"), clock), () => register(2_499, "v2"));
 	expect(isDeepStrictEqual(found, before)).toBe(true);

@@ -17,10 +17,10 @@ import {
 	byText,
 	type CheckRow,
 	type Command,
+	equalsIgnoreCase,
 	Model,
 	type NodeRow,
 	type ServiceRow,
-	equalsIgnoreCase,
 } from "./testing/reference-model.ts";
 
 // These functions reduce the records of the store and of the model to the fields that are compared.
@@ -495,6 +495,7 @@ it("the store agrees with the model on results, indexes, rejections and wake-ups
 					woken: false,
 				}),
 			);
+
 			commands.forEach((given, before) => {
 				// Log indexes begin at 2, because 1 means "nothing written yet".
 				const at = before + 2;
@@ -510,6 +511,7 @@ it("the store agrees with the model on results, indexes, rejections and wake-ups
 				for (let slice = slices.shift(); slice !== undefined; slice = slices.shift()) slice();
 				for (const tracker of followers) compare(tracker, store, model, { at, passing: given.do === "txn" });
 			});
+
 			const copy = new StateStore({ wakeSlices: () => undefined, hashSecret: String });
 			const restore = copy.restore();
 			for (const record of store.snapshot().records) restore.add(record);
@@ -549,8 +551,7 @@ function compare(
 	if (changed) expect(tracker.woken, `${name}: woken`).toBe(true);
 	// As in Consul, an empty prefix is affected by changes to its neighboring keys.
 	const followsOthers = asked.name.includes(" below ") && asked.missing === "kv" && isMissing(expected);
-	if (!changed && index === tracker.index && !followsOthers)
-		expect(tracker.woken, `${name}: left asleep`).toBe(false);
+	if (!changed && index === tracker.index && !followsOthers) expect(tracker.woken, `${name}: left asleep`).toBe(false);
 	if (!changed && index === tracker.index && typeof value === "object")
 		expect(value, `${name}: the same object`).toBe(tracker.value);
 	Object.assign(tracker, { model: followed, index, value });

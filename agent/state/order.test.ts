@@ -64,6 +64,7 @@ it("an ordered map gives away the entries below a prefix, and keeps the others",
 			const map = new OrderedMap<string>();
 			const keys = Array.from({ length: count }, (_, number) => String(number * 7)).sort(order);
 			for (const key of keys) map.set(key, key);
+
 			const clone = map.clone();
 			const start = prefix.slice(0, later.length % 4);
 			const taken = map.takePrefixed(start);
@@ -71,6 +72,7 @@ it("an ordered map gives away the entries below a prefix, and keeps the others",
 			expect([...taken.values()]).toEqual(keys.filter(isInside));
 			expect(taken.size).toBe(keys.filter(isInside).length);
 			expect(taken.last()).toBe(keys.findLast(isInside));
+
 			const left = new Set(keys.filter((key) => !isInside(key)));
 			for (const key of later) {
 				if (left.delete(key)) map.delete(key);
@@ -79,6 +81,7 @@ it("an ordered map gives away the entries below a prefix, and keeps the others",
 				left.add(key);
 				taken.set(key, "only here");
 			}
+
 			expect([...map.values()]).toEqual([...left].sort(order));
 			expect([...clone.values()]).toEqual(keys);
 			for (const each of [map, taken, clone]) each.check();

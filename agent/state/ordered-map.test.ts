@@ -9,9 +9,11 @@ test("a map and its clones keep their content while keys are read, written and d
 		seed = (seed * 48_271) % 0x7fff_ffff;
 		return seed % limit;
 	};
+
 	const map = new OrderedMap<number>();
 	const model = new Map<string, number>();
 	let key = "";
+
 	const change = (value: number, setPercent: number) => {
 		if (below(2) === 0) key = String(below(4_000));
 		if (below(100) < setPercent) {
@@ -20,6 +22,7 @@ test("a map and its clones keep their content while keys are read, written and d
 		} else if (map.delete(key) !== model.delete(key)) return false;
 		return map.get(key) === model.get(key);
 	};
+
 	for (let round = 0; round < 30; round++) {
 		const [clone, before] = [map.clone(), sorted(model)];
 		// The tree grows to three levels, and shrinks again.

@@ -108,6 +108,7 @@ describe("locks", () => {
 	function withSessions(behavior: "release" | "delete" = "release") {
 		const { store } = newStore();
 		store.register(1, registration("n"));
+
 		for (const id of ["s1", "s2"])
 			store.sessionCreate(2, {
 				id,
@@ -119,6 +120,7 @@ describe("locks", () => {
 				nodeChecks: [],
 				serviceChecks: [],
 			});
+
 		return store;
 	}
 
@@ -171,6 +173,7 @@ describe("catalog", () => {
 	it("finds checks by a service's name that are no instance's, and wakes who waits for them", () => {
 		const { store, runSlices } = newStore();
 		const named = (status: "passing" | "critical") => check("named", { serviceName: "Ghost", status });
+
 		const woken = (write: () => void) => {
 			const watchSet = new WatchSet();
 			store.serviceChecks("ghost", watchSet);
@@ -181,6 +184,7 @@ describe("catalog", () => {
 			end();
 			return isWoken;
 		};
+
 		expect(woken(() => store.register(1, registration("n", { checks: [named("passing")] })))).toBe(true);
 		expect(store.serviceChecks("ghost")).toMatchObject({ index: 1, value: [{ checkId: "named", node: "n" }] });
 		expect(woken(() => store.register(2, registration("n", { checks: [named("critical")] })))).toBe(true);
@@ -204,6 +208,7 @@ describe("catalog", () => {
 		const { store } = newStore();
 		const web = service("web", { id: "web1", tags: ["a"] });
 		store.register(1, registration("n", { service: web, checks: [check("zz"), check("aa", { serviceId: "web1" })] }));
+
 		const { index, value } = withoutPause(store.serviceInstances("WEB"));
 		expect(index).toBe(1);
 		expect(value.map(({ node, service, checks }) => [node.node, service.id, checks.map((c) => c.checkId)])).toEqual([
@@ -221,12 +226,14 @@ describe("catalog", () => {
 		const { store } = newStore();
 		const same = () => registration("n", { service: service("web"), checks: [check("c", { serviceId: "web" })] });
 		store.register(1, same());
+
 		const before = {
 			nodes: store.nodes(),
 			services: withoutPause(store.services()),
 			state: withoutPause(store.checksInState("any")),
 		};
 		store.register(2, same());
+
 		expect({
 			nodes: store.nodes(),
 			services: withoutPause(store.services()),
@@ -384,14 +391,17 @@ describe("watches", () => {
 	it("wakes 10,000 waiters in slices, after the write", () => {
 		const { store, slices } = newStore();
 		let woken = 0;
+
 		for (let waiter = 0; waiter < 10_000; waiter++) {
 			const watchSet = new WatchSet();
 			withoutPause(store.serviceInstances("web", watchSet));
 			watchSet.wait(() => woken++);
 		}
+
 		store.register(1, registration("n", { service: service("web") }));
 		expect(woken).toBe(0);
 		const perSlice: number[] = [];
+
 		for (let slice = slices.shift(); slice !== undefined; slice = slices.shift()) {
 			const before = woken;
 			slice();
@@ -422,18 +432,21 @@ describe("snapshots", () => {
 		);
 		for (let at = 0; at < 300; at++) store.kvWrite(2 + at, set(`k/${at % 100}`, `${at}`));
 		store.kvWrite(400, { operation: "delete", key: "k/5" });
+
 		const snapshot = store.snapshot();
 		const expected = {
 			list: withoutPause(store.kvList("k/")),
 			web: withoutPause(store.serviceInstances("web")),
 			gone: withoutPause(store.serviceInstances("no")),
 		};
+
 		store.kvWrite(500, { operation: "delete-tree", prefix: "" });
 		store.deregister(501, { node: "n" });
 		const other = newStore().store;
 		const restore = other.restore();
 		for (const record of snapshot.records) restore.add(record);
 		restore.finish();
+
 		expect({
 			list: withoutPause(other.kvList("k/")),
 			web: withoutPause(other.serviceInstances("web")),

@@ -30,7 +30,7 @@ import { checksOfSession } from "./session-table.ts";
 import { restoreInto, snapshotRecords } from "./snapshot-tables.ts";
 import { StateReads } from "./state-reads.ts";
 import type { StateRestore, StateSnapshot } from "./state-snapshot.ts";
-import { newTables, sizeOfHistory, type SessionEnd, sizeOfTables, type Tables } from "./tables.ts";
+import { newTables, type SessionEnd, sizeOfHistory, sizeOfTables, type Tables } from "./tables.ts";
 import { sessionChange } from "./timeline-changes.ts";
 import { executeTxn } from "./transaction.ts";
 import { type ChangeListener, type SliceScheduler, Watches } from "./watches.ts";

@@ -22,6 +22,7 @@ function start() {
 		kv(minute, { operation: "set", key, value: new TextEncoder().encode(text), flags: 0n }, author);
 	const read = (question = {}) => store.timeline({ limit: 100, ...question }).value.changes;
 	const web = serviceContent("web", { id: "web-1", address: "10.0.0.1", port: 80, tags: ["http"] });
+
 	register(0, "n1", { service: web, checks: [checkContent("web-http", { status: "critical", serviceId: "web-1" })] });
 	return { store, register, status, set, kv, read, web };
 }
@@ -95,6 +96,7 @@ describe("the timeline", () => {
 		const before = read();
 		const unknown = { serviceId: "none" };
 		expect(() => store.register(90, registration("n3", { checks: [checkContent("c", unknown)] }), at(1))).toThrow();
+
 		store.txn(
 			91,
 			[
@@ -104,6 +106,7 @@ describe("the timeline", () => {
 			at(1),
 		);
 		store.register(92, registration("n4"));
+
 		expect(read()).toEqual(before);
 	});
 

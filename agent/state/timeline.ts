@@ -1,13 +1,7 @@
 import { foldCase } from "./byte-order.ts";
 import type { WriteOrigin } from "./records.ts";
 import { asksForBookkeeping, isBookkeeping } from "./timeline-bookkeeping.ts";
-import type {
-	ChangeRecord,
-	NewChange,
-	TimelineQuery,
-	TimelineRecord,
-	TimelineSnapshot,
-} from "./timeline-records.ts";
+import type { ChangeRecord, NewChange, TimelineQuery, TimelineRecord, TimelineSnapshot } from "./timeline-records.ts";
 
 /** Limits of the timeline. When any of them is exceeded, the oldest changes are dropped. */
 export const timelineChangesMax = 20_000;
@@ -357,7 +351,14 @@ function estimateBytes(record: ChangeRecord): number {
 
 	// The key counts twice, because it is also part of the object's name.
 	return (
-		changeBytes + namesLength + key.length * 2 + before.length + after.length + output.length + author.length + note.length
+		changeBytes +
+		namesLength +
+		key.length * 2 +
+		before.length +
+		after.length +
+		output.length +
+		author.length +
+		note.length
 	);
 }
 

@@ -64,6 +64,7 @@ describe("a transaction", () => {
 			kv("get-or-empty", "none"),
 			kv("delete", "a"),
 		]);
+
 		expect(errors).toEqual([]);
 		expect(
 			results.map((result) => [result.kind, result.record.modifyIndex, "withValue" in result && result.withValue]),
@@ -91,6 +92,7 @@ describe("a transaction", () => {
 		for (const read of [withoutPause(store.kvList("", watchSet)), store.nodes(watchSet), store.sessions(watchSet)])
 			void read;
 		watchSet.wait(() => woken++);
+
 		const kept = withoutPause(store.kvList("")).value;
 		const outcome = store.txn(9, [
 			node("delete", "n"),
@@ -100,6 +102,7 @@ describe("a transaction", () => {
 			{ kind: "session", verb: "delete", id: "s2" },
 			kv("check-index", "x", { index: 1 }),
 		]);
+
 		expect(outcome).toEqual({
 			results: [],
 			errors: [
@@ -108,6 +111,7 @@ describe("a transaction", () => {
 			],
 		});
 		expect(everything(store)).toEqual(before);
+
 		for (const slice of slices) slice();
 		expect(woken).toBe(0);
 		expect(withoutPause(store.kvList("")).value).toBe(kept);

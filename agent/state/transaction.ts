@@ -185,7 +185,8 @@ function executeService({ tables, index }: TxnRun, operation: Operation<"service
 			return [{ kind: "service", record: findOrFail() }];
 		case "delete":
 		case "delete-cas":
-			if (verb === "delete-cas" && (find() === undefined || isStale())) fail(`failed to delete ${name}, index is stale`);
+			if (verb === "delete-cas" && (find() === undefined || isStale()))
+				fail(`failed to delete ${name}, index is stale`);
 			deregister(tables.catalog, index, { node, serviceId: service.id });
 			return [];
 		default:
@@ -215,7 +216,8 @@ function executeCheck({ tables, index }: TxnRun, operation: Operation<"check">):
 		}
 		case "delete":
 		case "delete-cas":
-			if (verb === "delete-cas" && (find() === undefined || isStale())) fail(`failed to delete ${name}, index is stale`);
+			if (verb === "delete-cas" && (find() === undefined || isStale()))
+				fail(`failed to delete ${name}, index is stale`);
 			if (check.checkId === "") fail(`check lookup failed: ${missingIdMessage}`);
 			deregister(tables.catalog, index, { node, checkId: check.checkId });
 			return [];

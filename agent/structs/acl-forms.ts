@@ -1,7 +1,7 @@
 import { DiscoError } from "../../lib/errors.ts";
 import * as decoders from "../../lib/json/index.ts";
 import { type Encodable, isObject, objectOf, plainData, schemaOf, withSchema } from "../../lib/json/index.ts";
-import { bytes, type Codec, readConverted, nullable, string, struct, type Value } from "../../lib/msgpack/index.ts";
+import { bytes, type Codec, nullable, readConverted, string, struct, type Value } from "../../lib/msgpack/index.ts";
 import { type Form, shapedForm } from "./fields.ts";
 import { sortedFreeForm } from "./free-form.ts";
 

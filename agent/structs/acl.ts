@@ -13,9 +13,9 @@ import type {
 } from "../state/index.ts";
 import { emptyAsNull, hash, omittedWhenEmpty, settings, templateVariable } from "./acl-forms.ts";
 import { durationText, nanoseconds } from "./durations.ts";
-import { type Form, field, defineFields, optional, unused } from "./fields.ts";
+import { defineFields, type Form, field, optional, unused } from "./fields.ts";
 import { boolean, indexFields, recordsForm, text, textsOrNull } from "./forms.ts";
-import { withZeroDefaults, recordDecoder } from "./input.ts";
+import { recordDecoder, withZeroDefaults } from "./input.ts";
 import { recordJson } from "./json.ts";
 import { recordMsgpack } from "./msgpack.ts";
 import { recordContent } from "./new-record.ts";
@@ -178,7 +178,10 @@ export const policyInput: Decoder<AclPolicyContent> = withZeroDefaults(
 	recordContent(withoutHash(policyMsgpack.zero)),
 );
 
-export const roleInput: Decoder<RoleMessage> = withZeroDefaults(recordDecoder(roleFields, { accepts }), roleMsgpack.zero);
+export const roleInput: Decoder<RoleMessage> = withZeroDefaults(
+	recordDecoder(roleFields, { accepts }),
+	roleMsgpack.zero,
+);
 
 /** Decodes only the fields that were given. Tokens had `rules` before Consul 1.4. */
 export const tokenInput: Decoder<Partial<TokenMessage & { readonly rules: string }>> = recordDecoder(

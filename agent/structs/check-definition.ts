@@ -10,7 +10,16 @@ import {
 	text as textDecoder,
 	withSchema,
 } from "../../lib/json/index.ts";
-import { type Codec, readConverted, encode, i64, list, readWithFastPath, recordOf, string } from "../../lib/msgpack/index.ts";
+import {
+	type Codec,
+	encode,
+	i64,
+	list,
+	readConverted,
+	readWithFastPath,
+	recordOf,
+	string,
+} from "../../lib/msgpack/index.ts";
 import { type Form, optional } from "./fields.ts";
 import { boolean, integer, text, texts } from "./forms.ts";
 import { recordDecoder } from "./input.ts";

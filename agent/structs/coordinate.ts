@@ -1,7 +1,7 @@
 import { encodeJson, listOf, number } from "../../lib/json/index.ts";
-import { type Codec, readConverted, float64, list, nullable } from "../../lib/msgpack/index.ts";
+import { type Codec, float64, list, nullable, readConverted } from "../../lib/msgpack/index.ts";
 import type { Coordinate, CoordinateRecord } from "../state/index.ts";
-import { type Form, field, defineFields, plainForm, unused } from "./fields.ts";
+import { defineFields, type Form, field, plainForm, unused } from "./fields.ts";
 import { recordForm, text } from "./forms.ts";
 import { recordJson } from "./json.ts";
 import { recordMsgpack } from "./msgpack.ts";

@@ -121,7 +121,10 @@ type ResponseFieldNames<Table extends Fields> = {
 export function matchApiType<Response>() {
 	return <Table extends Fields>(
 		table: Table & {
-			readonly [Name in Exclude<ResponseFieldNames<Table>, keyof Response> as `${Name} is not in the clients' type`]: never;
+			readonly [Name in Exclude<
+				ResponseFieldNames<Table>,
+				keyof Response
+			> as `${Name} is not in the clients' type`]: never;
 		} & {
 			readonly [Name in Exclude<
 				keyof Response & string,

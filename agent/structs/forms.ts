@@ -3,7 +3,7 @@ import { compareUtf8, type Decoder, type Encodable, encodeJson } from "../../lib
 import { bool, i64, list, recordOf, string, u64 } from "../../lib/msgpack/index.ts";
 import type { StringMap } from "../state/index.ts";
 import { type Fields, type Form, field, plainForm } from "./fields.ts";
-import { withZeroDefaults, recordDecoder } from "./input.ts";
+import { recordDecoder, withZeroDefaults } from "./input.ts";
 import { recordJson } from "./json.ts";
 import { recordMsgpack } from "./msgpack.ts";
 import { recordProtobuf } from "./protobuf.ts";

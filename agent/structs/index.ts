@@ -36,8 +36,8 @@ export {
 	coordinateInput,
 	coordinateJson,
 	coordinateMsgpack,
-	toCoordinateRecords,
 	coordinatesMsgpack,
+	toCoordinateRecords,
 } from "./coordinate.ts";
 export type { Selectors, SelectorType } from "./fields.ts";
 export { mapJson } from "./forms.ts";
@@ -51,7 +51,7 @@ export {
 } from "./instance.ts";
 export type { RecordJson, Struct } from "./json.ts";
 export { type KvEntry, keyJson, keyMsgpack, toKvRecord } from "./key.ts";
-export { recordContent, newRecord } from "./new-record.ts";
+export { newRecord, recordContent } from "./new-record.ts";
 export { localityMsgpack, nodeJson, nodeMsgpack, nodeProtobuf, nodeSelectors } from "./node.ts";
 export { nodeInfoSelectors, nodeInfoShape } from "./node-info.ts";
 export { queryInput, queryJson, queryMsgpack } from "./query.ts";
@@ -65,4 +65,4 @@ export {
 	weightsProtobuf,
 } from "./service.ts";
 export { type SessionMessage, sessionJson, sessionMsgpack, toSessionRecord } from "./session.ts";
-export { timeBytes, decodeTimeMs, timeText, zeroTimeMs } from "./times.ts";
+export { decodeTimeMs, timeBytes, timeText, zeroTimeMs } from "./times.ts";

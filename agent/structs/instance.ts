@@ -11,9 +11,9 @@ import {
 	metaOrEmpty,
 	type ServiceMessage,
 	serviceFields,
+	serviceFromMessage,
 	serviceJson,
 	serviceMessage,
-	serviceFromMessage,
 	sidecarField,
 } from "./service.ts";
 
@@ -86,7 +86,10 @@ export const catalogServiceJson = joinedJson<InstanceRecord>(
 	[listedServiceFields, ({ service }) => service],
 );
 
-export const catalogServiceSelectors = { ...recordSelectors(listedNodeFields), ...recordSelectors(listedServiceFields) };
+export const catalogServiceSelectors = {
+	...recordSelectors(listedNodeFields),
+	...recordSelectors(listedServiceFields),
+};
 
 /** The fields of the service, plus those of the node under different names. */
 interface ListedMessage extends ServiceMessage {

@@ -55,7 +55,10 @@ export function recordJson<Item>(fields: Fields): RecordJson<Item> {
 export function joinedJson<Item>(
 	...sources: readonly (readonly [fields: Fields, recordOf: (item: Item) => unknown])[]
 ): RecordJson<Item> {
-	const parts: readonly Part<Item>[] = sources.map(([fields, recordOf]) => ({ columns: buildColumns(fields), recordOf }));
+	const parts: readonly Part<Item>[] = sources.map(([fields, recordOf]) => ({
+		columns: buildColumns(fields),
+		recordOf,
+	}));
 	const View = createViewClass(parts);
 
 	return {

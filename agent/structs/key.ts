@@ -1,7 +1,7 @@
 import { encodeJson } from "../../lib/json/index.ts";
 import { bytes, u64, u64Exact } from "../../lib/msgpack/index.ts";
 import type { KvRecord } from "../state/index.ts";
-import { type Form, field, defineFields, optional, plainForm } from "./fields.ts";
+import { defineFields, type Form, field, optional, plainForm } from "./fields.ts";
 import { indexFields, text } from "./forms.ts";
 import { type RecordJson, recordJson } from "./json.ts";
 import { recordMsgpack } from "./msgpack.ts";

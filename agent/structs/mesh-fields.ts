@@ -2,10 +2,10 @@ import { withoutZeros } from "../../lib/json/index.ts";
 import {
 	bool,
 	type Codec,
-	readConverted,
 	encode,
 	i64,
 	list,
+	readConverted,
 	readWithFastPath,
 	string,
 	struct,

@@ -1,5 +1,5 @@
 import { isZero } from "../../lib/json/index.ts";
-import { type Codec, readConverted, type StructField, mappedStruct } from "../../lib/msgpack/index.ts";
+import { type Codec, mappedStruct, readConverted, type StructField } from "../../lib/msgpack/index.ts";
 import type { Field, Fields } from "./fields.ts";
 
 /** Returns the codec for records with these fields. The names and order of the fields match Consul's structs. */

@@ -6,7 +6,10 @@ import type { Struct } from "./json.ts";
 import { nodeSelectors } from "./node.ts";
 import { serviceJson, serviceSelectors } from "./service.ts";
 
-/** Returns a node with its services and checks, as `/v1/internal/ui/nodes` shows it. Tags that a client did not send are null. */
+/**
+ * Returns a node with its services and checks, as `/v1/internal/ui/nodes` shows it. Tags that a client did not send are
+ * null.
+ */
 export function nodeInfoShape({ node, services, checks }: NodeInfoRecord): Struct {
 	return {
 		ID: node.id,

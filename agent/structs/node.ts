@@ -1,7 +1,7 @@
 import type { NodeRecord as ApiNode } from "../../lib/api/index.ts";
 import { readConverted } from "../../lib/msgpack/index.ts";
 import type { Locality, NodeRecord } from "../state/index.ts";
-import { field, defineFields, optional, matchApiType, unused } from "./fields.ts";
+import { defineFields, field, matchApiType, optional, unused } from "./fields.ts";
 import { indexFields, recordForm, text, textMap } from "./forms.ts";
 import { recordJson } from "./json.ts";
 import { fieldCodec, recordMsgpack } from "./msgpack.ts";
@@ -9,7 +9,10 @@ import { recordProtobuf } from "./protobuf.ts";
 import { recordSelectors } from "./selectors.ts";
 
 const region = recordForm<Locality>(
-	defineFields<Locality>()({ region: field("Region", text), zone: field("Zone", text, { omits: (zone) => zone === "" }) }),
+	defineFields<Locality>()({
+		region: field("Region", text),
+		zone: field("Zone", text, { omits: (zone) => zone === "" }),
+	}),
 );
 
 /** The `Locality` field of nodes and services. A locality without a region counts as absent. */

@@ -7,9 +7,9 @@ import type {
 	QueryService,
 	QueryTemplate,
 } from "../state/index.ts";
-import { type Form, field, defineFields, unused } from "./fields.ts";
+import { defineFields, type Form, field, unused } from "./fields.ts";
 import { boolean, indexFields, integer, recordForm, recordsForm, text, textMap, textsOrNull } from "./forms.ts";
-import { withZeroDefaults, recordDecoder } from "./input.ts";
+import { recordDecoder, withZeroDefaults } from "./input.ts";
 import { recordJson } from "./json.ts";
 import { recordMsgpack } from "./msgpack.ts";
 import { recordContent } from "./new-record.ts";
@@ -78,4 +78,7 @@ const queryFields = defineFields<PreparedQueryRecord>()({
 export const queryJson = recordJson<PreparedQueryRecord>(queryFields);
 export const queryMsgpack: Codec<PreparedQueryRecord> = recordMsgpack(queryFields);
 /** Decodes a prepared query as clients send it. This checks only the structure; the servers report missing fields. */
-export const queryInput: Decoder<PreparedQueryContent> = withZeroDefaults(recordDecoder(queryFields), recordContent(queryMsgpack.zero));
+export const queryInput: Decoder<PreparedQueryContent> = withZeroDefaults(
+	recordDecoder(queryFields),
+	recordContent(queryMsgpack.zero),
+);

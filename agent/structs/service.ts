@@ -2,7 +2,7 @@ import type { ServiceRecord as ApiService } from "../../lib/api/index.ts";
 import { encodeJson, isZero } from "../../lib/json/index.ts";
 import { bool, type Codec, readConverted, type Value } from "../../lib/msgpack/index.ts";
 import type { Indexed, MeshFields, ServiceAddress, ServiceContent, ServicePort, StringMap } from "../state/index.ts";
-import { type Form, field, defineFields, optional, plainForm, matchApiType, unused } from "./fields.ts";
+import { defineFields, type Form, field, matchApiType, optional, plainForm, unused } from "./fields.ts";
 import { boolean, indexFields, integer, mapForm, recordForm, recordsForm, text, textMap, texts } from "./forms.ts";
 import { recordJson, type Struct } from "./json.ts";
 import { connect, proxy, sidecarService } from "./mesh-fields.ts";

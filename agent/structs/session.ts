@@ -1,8 +1,8 @@
 import { encodeJson } from "../../lib/json/index.ts";
-import { type Codec, readConverted, list, string, struct } from "../../lib/msgpack/index.ts";
+import { type Codec, list, readConverted, string, struct } from "../../lib/msgpack/index.ts";
 import type { SessionRecord } from "../state/index.ts";
 import { nanoseconds } from "./durations.ts";
-import { type Form, field, defineFields, optional } from "./fields.ts";
+import { defineFields, type Form, field, optional } from "./fields.ts";
 import { indexFields, text, textsOrNull } from "./forms.ts";
 import { recordJson } from "./json.ts";
 import { recordMsgpack } from "./msgpack.ts";

@@ -115,6 +115,7 @@ describe("the JSON of a record", () => {
 			agentServiceJson,
 			service.map((content) => ({ content, datacenter: "dc1" })),
 		);
+
 		fc.assert(
 			fc.property(instance, (item) => {
 				expect(healthEntryJson.text(item)).toBe(encodeJson(healthEntryJson.shape(item)));

@@ -1,6 +1,6 @@
 import { DiscoError } from "../../lib/errors.ts";
 import { type Decoder, text, withSchema } from "../../lib/json/index.ts";
-import { bytes, readConverted, decodeTime, encodeTime } from "../../lib/msgpack/index.ts";
+import { bytes, decodeTime, encodeTime, readConverted } from "../../lib/msgpack/index.ts";
 import { type Form, shapedForm } from "./fields.ts";
 
 /** Go's zero time, which stands for "never", in milliseconds since the Unix epoch. */

@@ -1,9 +1,9 @@
 import { computed } from "@preact/signals";
 import { render } from "preact";
 import { followLogin, loginRequest } from "./api/login.ts";
-import { followVersion } from "./api/version-check.ts";
 import { liveServices, StatusLoader } from "./api/situation.ts";
 import { isAnonymous, loginGeneration } from "./api/token.ts";
+import { followVersion } from "./api/version-check.ts";
 import { DialogHost } from "./components/dialog.tsx";
 import { Notices, notify } from "./components/notices.tsx";
 import { Title } from "./components/page.tsx";
@@ -11,7 +11,7 @@ import { Frame } from "./frame/frame.tsx";
 import { listenToKeys } from "./frame/keyboard.tsx";
 import { LazyPage, loadSectionsWhenIdle } from "./frame/lazy-page.tsx";
 import { LoginPage } from "./frame/login-page.tsx";
-import { addDatacenterToUrl, interceptLinks, linkTo, currentPage } from "./router.ts";
+import { addDatacenterToUrl, currentPage, interceptLinks, linkTo } from "./router.ts";
 import { sections } from "./sections.ts";
 
 /**

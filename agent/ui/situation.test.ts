@@ -8,7 +8,10 @@ const summary = (Name: string, InstancesPassing: number, InstancesCritical = 0) 
 		...{ InstancesWarning: 0, InstancesMaintenance: 0, InstancesUnchecked: 0 },
 	}) as BriefServiceSummary;
 const lost = [{ name: "fra-3", address: "10.0.0.13:8300", sinceMs: 0, services: ["api", "cron"], instances: 3 }];
-const services = buildServiceStates([summary("consul", 2), summary("api", 4), summary("pay", 0, 2), summary("web", 1)], lost);
+const services = buildServiceStates(
+	[summary("consul", 2), summary("api", 4), summary("pay", 0, 2), summary("web", 1)],
+	lost,
+);
 
 it("keeps the services of a lost server, and leaves out the servers' own", () => {
 	expect(services.map(({ name, state, reason }) => [name, state, reason])).toEqual([

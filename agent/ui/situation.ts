@@ -76,7 +76,10 @@ export interface ServiceState {
 }
 
 /** Returns all services, including those that were lost with a server. */
-export function buildServiceStates(summaries: readonly BriefServiceSummary[], lost: readonly LostServerInfo[]): readonly ServiceState[] {
+export function buildServiceStates(
+	summaries: readonly BriefServiceSummary[],
+	lost: readonly LostServerInfo[],
+): readonly ServiceState[] {
 	const losses = new Map(lost.flatMap((server) => server.services.map((name) => [name, server] as const)));
 
 	const present = summaries.map((summary): ServiceState => {
@@ -139,7 +142,10 @@ export const routeStates: Readonly<Record<MergedRoute["State"], State>> = {
  * Returns the state of each route. A balancer knows only the name of a failing check, so the reason is taken from the
  * service.
  */
-export function buildRouteStates(routes: readonly MergedRoute[], services: readonly ServiceState[]): readonly RouteState[] {
+export function buildRouteStates(
+	routes: readonly MergedRoute[],
+	services: readonly ServiceState[],
+): readonly RouteState[] {
 	const reasons = new Map(services.filter(({ reason }) => reason !== "").map(({ name, reason }) => [name, reason]));
 
 	return routes.map((route) => {

@@ -40,13 +40,17 @@ export function buildSpans(checks: readonly Check[], entries: readonly TimelineE
 		);
 	});
 
-	const times = [...new Set([range.fromMs, range.toMs, ...spansPerCheck.flat().flatMap(({ fromMs, toMs }) => [fromMs, toMs])])];
+	const times = [
+		...new Set([range.fromMs, range.toMs, ...spansPerCheck.flat().flatMap(({ fromMs, toMs }) => [fromMs, toMs])]),
+	];
 	const boundaries = times.sort((a, b) => a - b);
 
 	const spans: Span[] = [];
 	for (const [index, fromMs] of boundaries.slice(0, -1).entries()) {
 		const toMs = boundaries[index + 1] ?? fromMs;
-		const present = spansPerCheck.flatMap((checkSpans) => checkSpans.find((span) => span.fromMs <= fromMs && toMs <= span.toMs) ?? []);
+		const present = spansPerCheck.flatMap(
+			(checkSpans) => checkSpans.find((span) => span.fromMs <= fromMs && toMs <= span.toMs) ?? [],
+		);
 		const { state, reason } = findWorstState(present);
 
 		const last = spans.at(-1);
@@ -111,7 +115,11 @@ function findWorstState(spans: readonly Span[]): Pick<Span, "state" | "reason"> 
  * Divides a range into cells, and returns the span with the worst state in each. A cell without a known state is
  * undefined.
  */
-export function buildCells(spans: readonly Span[], { fromMs, toMs }: Range, count: number): readonly (Span | undefined)[] {
+export function buildCells(
+	spans: readonly Span[],
+	{ fromMs, toMs }: Range,
+	count: number,
+): readonly (Span | undefined)[] {
 	const cellMs = (toMs - fromMs) / count;
 	const known = spans
 		.filter(({ state }) => state !== undefined)

@@ -159,7 +159,8 @@ async function runCommand(
 		await Promise.all(
 			outputs.map(async (stream) => {
 				for await (const chunk of stream as AsyncIterable<Buffer>) {
-					for (let at = 0; at < chunk.length; at += outputChunkBytes) await onOutput(chunk.subarray(at, at + outputChunkBytes));
+					for (let at = 0; at < chunk.length; at += outputChunkBytes)
+						await onOutput(chunk.subarray(at, at + outputChunkBytes));
 				}
 			}),
 		);

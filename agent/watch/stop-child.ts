@@ -3,10 +3,11 @@ import { imageStopSignals } from "../../lib/process/process-one.ts";
 import type { StopSpec, SupervisedProgram } from "../../lib/process/supervisor.ts";
 
 /** Handlers and jobs get 5 seconds between SIGTERM and SIGKILL. Daemons that they have started keep running. */
-export const jobStopSpec = { scope: "descendants", killSignal: "SIGTERM", killTimeoutMs: 5_000 } as const satisfies Omit<
-	StopSpec,
-	"shell"
->;
+export const jobStopSpec = {
+	scope: "descendants",
+	killSignal: "SIGTERM",
+	killTimeoutMs: 5_000,
+} as const satisfies Omit<StopSpec, "shell">;
 
 /**
  * Waits for a program to exit, and stops it when `signal` is aborted. After a stop, resolves only when none of its

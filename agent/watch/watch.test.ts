@@ -90,8 +90,10 @@ it("gives the first result and each that differs, whatever the index does", asyn
 	const address = await serve(scriptedAgent(["[]", "[]", '["a"]']));
 	const client = createClient({ address });
 	closers.push(() => client.close());
+
 	const controller = new AbortController();
 	const seen: string[] = [];
+
 	await followWatch({
 		client,
 		definition: { type: "nodes" },
@@ -104,6 +106,7 @@ it("gives the first result and each that differs, whatever the index does", asyn
 			if (seen.length === 2) controller.abort();
 		},
 	});
+
 	expect(seen).toEqual(["10 []", '30 ["a"]']);
 });
 
@@ -134,8 +137,10 @@ it("a handler command that fails is an error; one that must end is ended with wh
 	await expect(
 		runHandlerCommand({ ...common, command: { words: ["/nonexistent"], shell: false }, signal: never }),
 	).rejects.toThrow(/cannot be started/);
+
 	const controller = new AbortController();
 	let output = "";
+
 	await runHandlerCommand({
 		...common,
 		command: { words: ["read -r line; echo $line $CONSUL_INDEX; sleep 60"], shell: true },
@@ -145,6 +150,7 @@ it("a handler command that fails is an error; one that must end is ended with wh
 			controller.abort();
 		},
 	});
+
 	expect(output).toBe("[] 1\n");
 });
 
@@ -152,9 +158,11 @@ it("the configuration's HTTP handler gets each result as JSON with its index", a
 	const agent = await serve(scriptedAgent(["[]", '["a"]']));
 	const got: string[] = [];
 	let both: () => void = () => {};
+
 	const done = new Promise<void>((resolve) => {
 		both = resolve;
 	});
+
 	const hook = await serve((request, response) => {
 		let body = "";
 		request.on("data", (chunk) => {
@@ -168,6 +176,7 @@ it("the configuration's HTTP handler gets each result as JSON with its index", a
 			if (got.length === 2) both();
 		});
 	});
+
 	const watches = createWatches({
 		address: agent,
 		env: process.env,
@@ -176,6 +185,7 @@ it("the configuration's HTTP handler gets each result as JSON with its index", a
 		logger: silentLogger,
 	});
 	const config = { type: "nodes", http_handler_config: { path: `http://${hook}/x`, header: { "x-key": ["v"] } } };
+
 	watches.replace([parseConfiguredWatch(config, "watches[0]")]);
 	await done;
 	await watches.close();
@@ -193,6 +203,7 @@ it.each([
 	const address = await serve(scriptedAgent(["[]", '["a"]']));
 	const lines: string[] = [];
 	let watches: ReturnType<typeof createWatches> | undefined;
+
 	await new Promise<void>((resolve) => {
 		const write = (line: string) => {
 			if (lines.push(line) === 2) resolve();
@@ -201,6 +212,7 @@ it.each([
 		watches = createWatches({ address, env: process.env, clock: nodeClock, random: nodeRandom, logger });
 		watches.replace([parseConfiguredWatch({ type: "nodes", ...handler }, "watches[0]")]);
 	});
+
 	await watches?.close();
 	expect(lines).toEqual([
 		expect.stringContaining("watch handler failed"),

@@ -46,6 +46,7 @@ export function startTraefik(dir: string, certificates: string): Contender {
 		tls: { certificates: [{ certFile: pem, keyFile: pem }] },
 		http: { middlewares: { again: { retry: { attempts: 4, initialInterval: "100ms" } } } },
 	};
+
 	writeFileSync(file, JSON.stringify(dynamic));
 	const args = [
 		"--global.checkNewVersion=false",
@@ -59,6 +60,7 @@ export function startTraefik(dir: string, certificates: string): Contender {
 		`--providers.docker.endpoint=${process.env["DOCKER_HOST"]}`,
 		"--providers.docker.exposedByDefault=false",
 	];
+
 	return { name: "Traefik", httpPort: 9080, httpsPort: 9443, programs: [background(programPath("traefik"), args)] };
 }
 
@@ -71,6 +73,7 @@ export function startCaddy(dir: string, certificates: string, host: string, upst
 		file,
 		`{\n\tadmin off\n\tauto_https off\n\tocsp_stapling off\n}\nhttp://${host}:7080 {\n${proxy}}\nhttps://${host}:7443 {\n\ttls ${pem} ${pem}\n${proxy}}\n`,
 	);
+
 	const env = { XDG_DATA_HOME: dir, XDG_CONFIG_HOME: dir };
 	return {
 		name: "Caddy",

@@ -100,11 +100,13 @@ async function prepareDisco(count: number, isSecure: boolean): Promise<Prepared>
 	const words = ["-server", "-bootstrap", `-data-dir=${data}/agent`, `-bind=${host}`, `-client=${host}`];
 	const agent = run("node-shipped", ["dist/disco.js", "agent", ...words]);
 	await whileRunning([agent], "a leader", async () => (await client.catalog.nodes()).value.length > 0);
+
 	const register = (number: number) => {
 		const Meta = { route: `${isSecure ? "https" : "http"}://${nameOf(number)}` };
 		const Service = { Service: `app${number}`, Port, Meta };
 		return client.catalog.register({ Node: `node${number % 100}`, Address, Service });
 	};
+
 	await forAll(upTo(count), register);
 	return {
 		name: "disco",
@@ -124,6 +126,7 @@ function prepareTraefik(count: number, isSecure: boolean): Prepared {
 	const file = join(mkdtempSync(join(dir.path, "traefik-")), "routes.yaml");
 	const staged = join(dir.path, "routes.yaml");
 	const pairs = upTo(count + additions).map((number) => ({ certFile: pairOf(number), keyFile: pairOf(number) }));
+
 	const adding = (last: number) => {
 		const each = (value: (number: number) => object) =>
 			Object.fromEntries(upTo(last + 1).map((number) => [`app${number}`, value(number)]));
@@ -134,6 +137,7 @@ function prepareTraefik(count: number, isSecure: boolean): Prepared {
 		writeFileSync(staged, JSON.stringify({ http: { routers, services }, tls }, null, 1));
 		return () => renameSync(staged, file);
 	};
+
 	adding(count - 1)();
 	return {
 		name: "Traefik",
@@ -176,14 +180,17 @@ async function measure({ name, agent, start, adding }: Prepared, count: number, 
 	const contender = { name, httpPort, httpsPort, programs: [start(httpPort, httpsPort)] };
 	const usedMs = () => contenderCpuMs(contender) + agentMs() - beforeMs;
 	const seconds = (ms: number) => (ms / 1_000).toFixed(1);
+
 	await waitForRoute(contender, count - 1, isSecure);
 	const firstMs = performance.now() - beganMs;
 	const asked = upTo(count).filter((number) => !isSecure || number % secureStep === 0);
 	await forAll(asked, (number) => waitForRoute(contender, number, isSecure));
+
 	const allMs = performance.now() - beganMs;
 	await sleep(2 * settleMs);
 	const startCpuMs = usedMs();
 	const times: number[] = [];
+
 	for (let number = count; number < count + additions; number++) {
 		const add = adding(number);
 		const addedAtMs = performance.now();
@@ -192,6 +199,7 @@ async function measure({ name, agent, start, adding }: Prepared, count: number, 
 		times.push(performance.now() - addedAtMs);
 		await sleep(settleMs);
 	}
+
 	const agentMb = agent && ` and ${proportionalMb({ ...contender, programs: [agent] }).toFixed(0)} MB of the agent`;
 	console.log(`${name}, ${count} routes${isSecure ? " with certificates" : ""}
   start: one answers after ${seconds(firstMs)} s, all after ${seconds(allMs)} s; ${seconds(startCpuMs)} processor s

@@ -1,6 +1,6 @@
 /**
- * Measures the CPU time of idle machines with disco-edge and with Traefik. Each machine is a private Docker engine, and all
- * run at the same time. Needs root and `npm run tools`.
+ * Measures the CPU time of idle machines with disco-edge and with Traefik. Each machine is a private Docker engine, and
+ * all run at the same time. Needs root and `npm run tools`.
  *
  *   npm run bench -- idle [-- ten many cluster]
  *

@@ -30,6 +30,7 @@ export function startWitness(host: string, localAddress: string): Witness {
 	let seen = nothing();
 	let count = 0;
 	dns.on("message", () => seen.dnsAnswered++);
+
 	const send = async () => {
 		const number = count++;
 		const method = number % 2 === 0 ? "PUT" : "GET";
@@ -40,6 +41,7 @@ export function startWitness(host: string, localAddress: string): Witness {
 		if (outcome === "200") seen.times.push(performance.now() - startMs);
 		else seen.failures[outcome] = (seen.failures[outcome] ?? 0) + 1;
 	};
+
 	const timer = setInterval(() => void send(), pauseMs);
 	return {
 		report() {

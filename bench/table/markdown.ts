@@ -12,10 +12,12 @@ export type Find = (row: Row, cores: number) => Figures | undefined;
 export function markdownTable(rows: readonly Row[], coreCounts: readonly number[], find: Find): string {
 	const most = Math.max(...coreCounts);
 	const descending = [...coreCounts].sort((a, b) => b - a);
+
 	const titles = descending.flatMap((count) => {
 		const cores = count === 1 ? "1 core" : `${count} cores`;
 		return [`ratio, ${cores}`, `per CPU second, ${cores}`];
 	});
+
 	const lines = rows.flatMap((row) => {
 		const figures = find(row, most);
 		const ratios = descending.flatMap((count) => ratioCells(row, find(row, count)));
@@ -23,6 +25,7 @@ export function markdownTable(rows: readonly Row[], coreCounts: readonly number[
 		const values = figures === undefined ? ["", ""] : [median(figures.disco, row), median(figures.peer, row)];
 		return [[row.label, ...values, ...ratios]];
 	});
+
 	const head = ["", "disco", "Consul or consul-template", ...titles];
 	return tableText(head, lines);
 }

@@ -3,7 +3,10 @@ import { instancePut, keysPut, putAll } from "../fill.ts";
 import { cpuMs, residentMb } from "../process-figures.ts";
 import { measureAlternately, type Row, type Sample, type Stage } from "./rows.ts";
 
-/** Time between loading and measuring the memory. Both programs return memory to the system later: V8 after 8 s without work, Go within minutes. */
+/**
+ * Time between loading and measuring the memory. Both programs return memory to the system later: V8 after 8 s without
+ * work, Go within minutes.
+ */
 const restMs = 5_000;
 
 interface FillRow extends Row {

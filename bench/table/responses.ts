@@ -75,12 +75,14 @@ export const responses: Stage = {
 	async measure(wanted, run) {
 		const { measured } = run.cores;
 		const open: Agent[] = [];
+
 		const start = async (name: Agent["name"], host: string) => {
 			const agent = await startAgent(name, host, { cores: measured });
 			open.push(agent);
 			await fill(host);
 			return agent;
 		};
+
 		try {
 			const sides = { disco: await start("disco", "127.31.0.1"), peer: await start("consul", "127.31.0.2") };
 			for (const row of rows) {

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type Agent, exchange, onCores, startAgent } from "../agents.ts";
 import { putAll } from "../fill.ts";
 import { spread } from "../statistics.ts";
-import { cpuMs, dist, stopProgram, waitUntilIdle, residentMb, tool, until } from "../template-agents.ts";
+import { cpuMs, dist, residentMb, stopProgram, tool, until, waitUntilIdle } from "../template-agents.ts";
 import { type Figures, measureAlternately, type Row, type Run, type Sample, type Stage } from "./rows.ts";
 
 const watches = 1_000;
@@ -151,16 +151,20 @@ async function once(command: Program, agent: Agent, files: Files, run: Run): Pro
 	const child = spawn(...onCores(run.cores.measured, "bash", line), { stdio: ["ignore", "ignore", "pipe"] });
 	const beganMs = performance.now();
 	let errors = "";
+
 	child.stderr?.on("data", (chunk: Buffer) => {
 		errors += chunk.toString();
 	});
+
 	const code = await new Promise((resolve, reject) => {
 		child.once("error", reject);
 		child.once("close", resolve);
 	});
+
 	const value = performance.now() - beganMs;
 	if (code !== 0 || !isComplete(files)) throw new Error(`${command.program} -once: exit status ${code}\n${errors}`);
 	const [userS = Number.NaN, systemS = Number.NaN] = (errors.trim().split("\n").at(-1) ?? "").split(" ").map(Number);
+
 	return { time: { value, processorMs: (userS + systemS) * 1_000 } };
 }
 
@@ -175,9 +179,11 @@ async function changes(command: Program, agent: Agent, files: Files, run: Run): 
 	const [program = "", ...words] = commandLine(command, agent, files);
 	const child = spawn(...onCores(run.cores.measured, program, words), { stdio: ["ignore", "ignore", "inherit"] });
 	let replacedMs: number | undefined;
+
 	const watcher = watch(dirname(files.destination), (_event, name) => {
 		if (name === basename(files.destination)) replacedMs ??= performance.now();
 	});
+
 	try {
 		await until(`${program}: the first file`, () => isComplete(files));
 		await waitUntilIdle(child);

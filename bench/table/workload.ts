@@ -44,6 +44,7 @@ function stage(
 				open.push(setUp);
 				return setUp;
 			};
+
 			const filled = async (setUp: SetUp) => [setUp, await fill(setUp, size)] as const;
 			try {
 				const [ours, theirs] = [await started("disco"), await started("consul")];

@@ -74,6 +74,7 @@ export function visit({ name }: Site, port: number, path = "/"): Promise<boolean
 			headers: { host: `${name}.test` },
 			timeout: patienceMs,
 		});
+
 		sent.on("response", (response) =>
 			resolve(response.resume().statusCode === 200 && performance.now() - startMs <= badMs),
 		);

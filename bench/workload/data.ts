@@ -37,6 +37,7 @@ export async function fill({ host, serverHost, managementToken }: SetUp, size: S
 	const { keyCount, serviceCount } = size;
 	const admin = { host: serverHost, token: managementToken, size };
 	await call(admin, "PUT", "/v1/acl/policy", { Name: "application", Rules: rules });
+
 	const created = await call<{ SecretID: string }>(admin, "PUT", "/v1/acl/token", {
 		Policies: [{ Name: "application" }],
 	});
@@ -52,6 +53,7 @@ export async function fill({ host, serverHost, managementToken }: SetUp, size: S
 		path: `/v1/catalog/register?token=${token}`,
 		body: registration(size, number % serviceCount, Math.floor(number / serviceCount), 1_024),
 	}));
+
 	const { status } = await exchange(host, "GET", `/v1/kv/${keyName(0)}`);
 	if (status !== 403) throw new Error(`${host} answered a request without a token with ${status} instead of 403`);
 	return { host, token, size };
@@ -111,6 +113,7 @@ export async function whileCatalogChanges<Result>(target: Target, work: () => Pr
 	const startMs = performance.now();
 	const failures: unknown[] = [];
 	const sent: Promise<unknown>[] = [];
+
 	const timer = setInterval(() => {
 		// Timers fire late on a busy machine, so use the clock to decide how many changes are due.
 		while (sent.length < ((performance.now() - startMs) * changesPerSecond) / 1_000) {
@@ -124,9 +127,11 @@ export async function whileCatalogChanges<Result>(target: Target, work: () => Pr
 			sent.push(call(target, "PUT", "/v1/catalog/register", body).catch((error: unknown) => failures.push(error)));
 		}
 	}, 1_000 / changesPerSecond);
+
 	const result = await work().finally(() => clearInterval(timer));
 	await Promise.all(sent);
 	if (failures.length > 0) throw failures[0];
+
 	return result;
 }
 

@@ -31,6 +31,7 @@ export async function startSecureCluster(name: Agent["name"]): Promise<SetUp> {
 	const [serverHost, host] = [`127.31.4.${first}`, `127.31.4.${first + 1}`];
 	const dir = mkdtempSync(join(tmpdir(), `bench-secure-${name}-`));
 	const [program = "", ...before] = name === "disco" ? [process.execPath, resolve("dist/disco.js")] : ["consul"];
+
 	// The profile that `cluster init` writes must not replace the user's own.
 	const options = { cwd: dir, env: { ...process.env, HOME: dir, XDG_CONFIG_HOME: "" } };
 	const processes: ChildProcess[] = [];
@@ -46,6 +47,7 @@ export async function startSecureCluster(name: Agent["name"]): Promise<SetUp> {
 			processes.push(spawn(program, args, { ...options, stdio: ["ignore", log, log] }));
 		},
 	};
+
 	try {
 		const managementToken = await (name === "disco" ? startDisco : startConsul)(machines);
 		await until(`the client agent of ${name} is in the catalog; its log is in ${dir}`, async () => {
@@ -90,6 +92,7 @@ async function startConsul(machines: Machines): Promise<string> {
 	const token = randomUUID();
 	const encrypt = randomBytes(32).toString("base64");
 	await machines.run("tls", "ca", "create");
+
 	for (const node of ["server", "client"] as const) {
 		await machines.run("tls", "cert", "create", `-${node}`);
 		const files = {
@@ -110,6 +113,7 @@ async function startConsul(machines: Machines): Promise<string> {
 		writeFileSync(join(machines.dir, `${node}.json`), JSON.stringify(settings));
 		machines.start(node, "agent", `-config-file=${node}.json`);
 	}
+
 	return token;
 }
 

@@ -6,7 +6,7 @@ import {
 	loadAgentConfigInWorker,
 	type RuntimeConfig,
 } from "../../agent/config/index.ts";
-import { banner, catchSignals, type RunningAgent, startAgent, runUntilStopped } from "../../agent/runtime/index.ts";
+import { banner, catchSignals, type RunningAgent, runUntilStopped, startAgent } from "../../agent/runtime/index.ts";
 import { errorCode, errorMessage } from "../../lib/errors.ts";
 import { createLogger, type Logger } from "../../lib/log/index.ts";
 import { openSyslog } from "../../lib/log/syslog.ts";

@@ -86,7 +86,9 @@ export const connect = simpleCommand({
 				// A second signal cuts the grace period short.
 				const secondSignal = untilSignals();
 				signals.release();
-				await Promise.all(proxies.map((proxy) => proxy.close(signals.signal.aborted ? graceMs : 0, secondSignal.signal)));
+				await Promise.all(
+					proxies.map((proxy) => proxy.close(signals.signal.aborted ? graceMs : 0, secondSignal.signal)),
+				);
 				secondSignal.release();
 			}
 			return 0;

@@ -62,7 +62,12 @@ and the log at debug level. KV values are not included; passwords and tokens are
 				followLog(client, durationMs),
 				readMetrics(client, durationMs, intervalMs),
 			]);
-			return { ...(await readAllEndpoints(client)), "doctor.json": await readFindings(client), "agent.log": log, ...metrics };
+			return {
+				...(await readAllEndpoints(client)),
+				"doctor.json": await readFindings(client),
+				"agent.log": log,
+				...metrics,
+			};
 		});
 
 		await writeArchive(output, files);

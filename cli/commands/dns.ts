@@ -225,7 +225,9 @@ async function explainAnswer(
 		Node.Node,
 		`${Service.Address || Node.Address}:${Service.Port}`,
 	]);
-	const reasons = entries.map((entry) => oneLine(exclusionReason(entry, queried.tag, config) ?? "can be in the answer"));
+	const reasons = entries.map((entry) =>
+		oneLine(exclusionReason(entry, queried.tag, config) ?? "can be in the answer"),
+	);
 
 	const truncationNote =
 		answerCount > 0 && answerCount < eligibleCount
@@ -239,7 +241,11 @@ async function explainAnswer(
 }
 
 /** Returns a table with a reason at the end of each row, or below the row if the line would be too long. */
-function formatRowsWithReasons(rows: readonly (readonly string[])[], reasons: readonly string[], width: number): string {
+function formatRowsWithReasons(
+	rows: readonly (readonly string[])[],
+	reasons: readonly string[],
+	width: number,
+): string {
 	const lines = columns(rows).split("\n");
 	const tableWidth = lines.reduce((most, line) => Math.max(most, line.length), 0) + 2;
 	return reasons
@@ -252,7 +258,10 @@ function formatRowsWithReasons(rows: readonly (readonly string[])[], reasons: re
 }
 
 /** Parses `[tag.]service.service[.datacenter].domain` and `_service._tag...`. */
-function parseServiceName(name: string, domain: string): { service: string; tag: string; datacenter: string } | undefined {
+function parseServiceName(
+	name: string,
+	domain: string,
+): { service: string; tag: string; datacenter: string } | undefined {
 	const lower = name.toLowerCase().replace(/\.$/, "");
 	if (!lower.endsWith(`.${domain.toLowerCase()}`)) return undefined;
 
@@ -270,10 +279,15 @@ function parseServiceName(name: string, domain: string): { service: string; tag:
 }
 
 /** Returns why an instance is left out of answers, or undefined if it is included. */
-function exclusionReason({ Service, Checks }: ServiceEntry, tag: string, { onlyPassing }: DnsConfig): string | undefined {
+function exclusionReason(
+	{ Service, Checks }: ServiceEntry,
+	tag: string,
+	{ onlyPassing }: DnsConfig,
+): string | undefined {
 	const failing = Checks.find(({ Status }) => Status === "critical" || (onlyPassing && Status !== "passing"));
 	if (failing !== undefined) {
-		const check = failing.ServiceID === "" ? `check "${failing.CheckID}" of its node` : `its check "${failing.CheckID}"`;
+		const check =
+			failing.ServiceID === "" ? `check "${failing.CheckID}" of its node` : `its check "${failing.CheckID}"`;
 		const output = extractCause(failing.Output.trim().split("\n")[0] ?? "");
 		return `left out: ${check} is ${failing.Status}${output === "" ? "" : ` (${output.slice(0, 100)})`}`;
 	}

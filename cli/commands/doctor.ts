@@ -50,8 +50,10 @@ same between versions, and a safe next step. The exit code is 0 when nothing is 
 		if (json) {
 			io.stdout(jsonText(findingsJson(findings)));
 			if (unchecked !== "") io.stderr(unchecked);
-		} else if (unchecked === "") io.stdout(findings.length === 0 ? "Nothing is wrong.\n" : formatFindings(findings, width));
-		else io.stdout(`${findings.length === 0 ? "No problem was found.\n" : formatFindings(findings, width)}\n${unchecked}`);
+		} else if (unchecked === "")
+			io.stdout(findings.length === 0 ? "Nothing is wrong.\n" : formatFindings(findings, width));
+		else
+			io.stdout(`${findings.length === 0 ? "No problem was found.\n" : formatFindings(findings, width)}\n${unchecked}`);
 
 		return findings.length === 0 ? 0 : exitCodeProblemsFound;
 	},

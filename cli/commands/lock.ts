@@ -1,4 +1,4 @@
-import { jobStopSpec, waitOrStop, shellCommand } from "../../agent/watch/index.ts";
+import { jobStopSpec, shellCommand, waitOrStop } from "../../agent/watch/index.ts";
 import { acquireLock, type Client } from "../../client/index.ts";
 import { createTimeoutSignal } from "../../lib/async/timeout-signal.ts";
 import { formatDuration } from "../../lib/duration.ts";
@@ -114,7 +114,14 @@ async function runUntilAborted(
 
 	// A separate process group can be killed as a whole, but only our own group may read from the terminal.
 	const hasOwnGroup = !command.passStdin;
-	const spec = { ...jobStopSpec, file, args, env, shell: hasOwnGroup, stdin: hasOwnGroup ? "ignore" : "inherit" } as const;
+	const spec = {
+		...jobStopSpec,
+		file,
+		args,
+		env,
+		shell: hasOwnGroup,
+		stdin: hasOwnGroup ? "ignore" : "inherit",
+	} as const;
 	const job = await SupervisedProgram.start(spec, nodeClock).catch((error: unknown) => {
 		throw new DiscoError("CHILD_FAILED", `${file} cannot be started: ${describeFileError(error)}`);
 	});

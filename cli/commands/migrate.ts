@@ -12,11 +12,11 @@ import { warning } from "./doctor/finding.ts";
 import { formatFindings } from "./doctor/report.ts";
 import { certificateObstacles } from "./migrate/certificates.ts";
 import { findReachableServers } from "./migrate/freeze.ts";
-import { type OmittedRecords, findObstacles, unreachableServerWarnings } from "./migrate/obstacles.ts";
-import { syncMembers, productName, readSide, type Side } from "./migrate/side.ts";
+import { findObstacles, type OmittedRecords, unreachableServerWarnings } from "./migrate/obstacles.ts";
+import { productName, readSide, type Side, syncMembers } from "./migrate/side.ts";
 import { runMigration } from "./migrate/steps.ts";
 import { portState } from "./port-state.ts";
-import { countLeftOutRecords, type UnusableRecord, findUnusableRecords } from "./snapshot/left-out.ts";
+import { countLeftOutRecords, findUnusableRecords, type UnusableRecord } from "./snapshot/left-out.ts";
 import { readSnapshot } from "./snapshot/read-snapshot.ts";
 
 export const migrate = simpleCommand({

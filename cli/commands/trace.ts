@@ -39,7 +39,9 @@ export const trace = simpleCommand({
 
 			// A removed service may still have changes, so check for a mistyped name only if there are none.
 			const missing =
-				traces.length === 0 ? await describeMissingService(client, service).catch(fallbackOnFailure(undefined)) : undefined;
+				traces.length === 0
+					? await describeMissingService(client, service).catch(fallbackOnFailure(undefined))
+					: undefined;
 			if (missing !== undefined) io.stderr(`Warning: ${missing}\n`);
 			return 0;
 		});

@@ -28,7 +28,10 @@ const groups: readonly {
 const nameWidth = 15;
 
 /** Returns the text of `disco help`: the main commands in groups, or all of them. */
-export function formatHelpOverview(commands: Readonly<Record<string, { readonly summary: string }>>, all: boolean): string {
+export function formatHelpOverview(
+	commands: Readonly<Record<string, { readonly summary: string }>>,
+	all: boolean,
+): string {
 	const known: typeof commands = { ...commands, "cluster init": { summary: "Create a secure cluster" } };
 	const blocks = groups.flatMap(({ title, main, more }) => {
 		const lines = (all ? [...main, ...more] : main).map(

@@ -74,7 +74,10 @@ export class QuickConnection {
 
 		signal?.addEventListener("abort", this.#onAbort);
 		if (timeoutMs > 0)
-			this.#requestTimer = setTimeout(() => this.#fail(requestTimeoutError(this.#pool.address, request, timeoutMs)), timeoutMs);
+			this.#requestTimer = setTimeout(
+				() => this.#fail(requestTimeoutError(this.#pool.address, request, timeoutMs)),
+				timeoutMs,
+			);
 
 		if (this.#isReused) this.#socket.ref();
 		this.#socket.write(text, "latin1");
@@ -124,7 +127,8 @@ export class QuickConnection {
 
 	#fail(error: Error): void {
 		const exchange = this.#exchange;
-		const isStale = this.#isReused && this.#response === undefined && /^E(?:CONNRESET|PIPE)$/.test(errorCode(error) ?? "");
+		const isStale =
+			this.#isReused && this.#response === undefined && /^E(?:CONNRESET|PIPE)$/.test(errorCode(error) ?? "");
 
 		this.#finish();
 		clearTimeout(this.#connectTimer);

@@ -86,9 +86,11 @@ it("sends a request again if its kept connection was closed, and cancels one on 
 		if (requests === 2) request.socket.destroy();
 		else response.end("{}");
 	});
+
 	await client.request({ path: "/v1/a" });
 	expect((await client.request({ path: "/v1/a" })).status).toBe(200);
 	expect(requests).toBe(3);
+
 	const abort = new AbortController();
 	const cancelled = client.request({ path: "/v1/never", signal: abort.signal });
 	abort.abort();
@@ -135,9 +137,11 @@ it("closes an idle connection, also after a request that took longer", async () 
 it.each([true, false])("does not repeat requests that `close` ended (quickReads: %s)", async (quickReads) => {
 	const urls: (string | undefined)[] = [];
 	let arrived = () => {};
+
 	const waiting = new Promise<void>((resolve) => {
 		arrived = resolve;
 	});
+
 	const { client, server } = await serve(
 		({ url }, response) => {
 			urls.push(url);
@@ -146,11 +150,13 @@ it.each([true, false])("does not repeat requests that `close` ended (quickReads:
 		},
 		{ quickReads },
 	);
+
 	await client.request({ path: "/v1/a" });
 	const reading = expect(client.request({ path: "/v1/never" })).rejects.toMatchObject({ code: "AGENT_UNREACHABLE" });
 	await waiting;
 	client.close();
 	await reading;
 	await new Promise((resolve) => server.close(resolve));
+
 	expect(urls).toEqual(["/v1/a", "/v1/never"]);
 });

@@ -3,7 +3,12 @@ import type { ClientOptions } from "../options.ts";
 import type { Answer, Exchange } from "./exchange.ts";
 import { QuickConnection } from "./quick-connection.ts";
 import type { TransportRequest } from "./transport.ts";
-import { abortedError, connectTimeoutMsDefault, idleConnectionMsDefault, staleAttemptsMax } from "./transport-limits.ts";
+import {
+	abortedError,
+	connectTimeoutMsDefault,
+	idleConnectionMsDefault,
+	staleAttemptsMax,
+} from "./transport-limits.ts";
 
 /** Maximum number of idle connections, as in `node:http`. */
 const idleMax = 256;

@@ -75,7 +75,14 @@ export async function readResponse(
 	allowedStatus?: number,
 ): Promise<Answer> {
 	const { token, datacenter, signal } = options;
-	const request = { path, query: buildQuery(query, options), token, datacenter, signal, timeoutMs: readTimeoutMs(options) };
+	const request = {
+		path,
+		query: buildQuery(query, options),
+		token,
+		datacenter,
+		signal,
+		timeoutMs: readTimeoutMs(options),
+	};
 	if (allowedStatus === undefined) return requester.call(request);
 
 	const response = await requester.request(request);

@@ -27,10 +27,12 @@ async function serve(host: string, reply: (url: string) => readonly [number, Rea
 			response.writeHead(status, extra).end("true");
 		});
 	});
+
 	servers.push(server);
 	await new Promise<void>((resolve) => void server.listen(0, host, resolve));
 	const address = server.address();
 	const port = typeof address === "object" ? address?.port : 0;
+
 	return { address: `http://${host}:${port}`, seen };
 }
 
@@ -58,6 +60,7 @@ test.runIf(process.platform === "linux")(
 			token: "secret",
 			basicAuth: { username: "u", password: "p" },
 		});
+
 		await client.kv.put("a", "value");
 		expect(agent.seen).toEqual([{ method: "PUT", url: "/behind/v1/kv/a", token: undefined, body: "value" }]);
 		status = 403;
@@ -65,6 +68,7 @@ test.runIf(process.platform === "linux")(
 			code: "TOKEN_WITHHELD",
 			message: expect.stringContaining(`${agent.address}/behind`),
 		});
+
 		client.close();
 	},
 );

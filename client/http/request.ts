@@ -1,7 +1,7 @@
 import { defaultAddress, parseAgentAddress } from "../address.ts";
 import { statusError } from "../errors.ts";
 import type { ClientOptions } from "../options.ts";
-import { validateToken, followTokenFile } from "../token.ts";
+import { followTokenFile, validateToken } from "../token.ts";
 import type { Answer } from "./exchange.ts";
 import { createQuickReads } from "./quick-reads.ts";
 import { createTransport, type StreamedAnswer, type TransportRequest } from "./transport.ts";
@@ -111,11 +111,15 @@ export function createRequester(options: ClientOptions): Requester {
 		const bytesMax = requestOptions.answerBytesMax ?? options.answerBytesMax ?? responseBytesMaxDefault;
 
 		const quickResponse = await readQuickly(transportRequest, bytesMax);
-		const response = quickResponse ?? (await bufferResponse(await transport.send(transportRequest), bytesMax, requestOptions.path));
+		const response =
+			quickResponse ?? (await bufferResponse(await transport.send(transportRequest), bytesMax, requestOptions.path));
 
 		const { status, body } = response;
 		// Agents do not reveal to callers without a token whether the results were filtered.
-		const lacksToken = transportRequest.isRead && response.headers["x-consul-default-acl-policy"] === "deny" && !hasToken(transportRequest);
+		const lacksToken =
+			transportRequest.isRead &&
+			response.headers["x-consul-default-acl-policy"] === "deny" &&
+			!hasToken(transportRequest);
 		if (
 			(isFiltered(response) || lacksToken) &&
 			(status === 404 || emptyResponses.has(body.toString("latin1", 0, 10).trim()))
@@ -167,7 +171,11 @@ function encodeBody(request: RequestOptions): { readonly body?: string | Uint8Ar
 	return request.body === undefined ? {} : { body: request.body };
 }
 
-function buildHeaders(request: RequestOptions, options: ClientOptions, clientToken: () => string): Record<string, string> {
+function buildHeaders(
+	request: RequestOptions,
+	options: ClientOptions,
+	clientToken: () => string,
+): Record<string, string> {
 	const token = validateToken(request.token ?? clientToken(), "token");
 	const auth = options.basicAuth;
 	return {

@@ -18,7 +18,9 @@ const eventBytesMax = 256 * 1024 * 1024;
  * Parses a stream of server-sent events (WHATWG HTML section 9.2.6), however it is split into chunks. An incomplete
  * event at the end is ignored. Error: `ANSWER_TOO_LARGE`.
  */
-export async function* parseServerSentEvents(body: AsyncIterable<Buffer>): AsyncGenerator<ServerSentEvent, void, undefined> {
+export async function* parseServerSentEvents(
+	body: AsyncIterable<Buffer>,
+): AsyncGenerator<ServerSentEvent, void, undefined> {
 	const decoder = new TextDecoder("utf-8");
 	let pieces: string[] = [];
 	let sizeBytes = 0;

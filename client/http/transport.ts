@@ -13,11 +13,11 @@ import type { ClientOptions } from "../options.ts";
 import { headersFor, redirectedAddress, tokenWithheldError } from "./redirect.ts";
 import {
 	abortedError,
+	connectTimeoutError,
 	connectTimeoutMsDefault,
 	idleConnectionMsDefault,
-	connectTimeoutError,
-	staleAttemptsMax,
 	requestTimeoutError,
+	staleAttemptsMax,
 } from "./transport-limits.ts";
 
 /** A request in the form in which it is sent. */

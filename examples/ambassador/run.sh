@@ -1,5 +1,6 @@
 #!/bin/sh
-# Ambassador: a program knows only 127.0.0.1:PORT. disco connect listens there and forwards the connections to healthy instances.
+# Ambassador: a program knows only 127.0.0.1:PORT. disco connect listens there and forwards the connections to healthy
+# instances.
 set -eu
 . "$(dirname "$0")/../common/example.sh"
 needs curl

@@ -1,5 +1,6 @@
 #!/bin/sh
-# Blue/green and canary: tags tell two versions of a service apart, and keys set how many requests each one gets from HAProxy.
+# Blue/green and canary: tags tell two versions of a service apart, and keys set how many requests each one gets from
+# HAProxy.
 set -eu
 . "$(dirname "$0")/../common/example.sh"
 needs curl dig haproxy

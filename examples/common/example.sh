@@ -1,4 +1,5 @@
-# Functions of all examples, for POSIX sh: finds the programs, starts an agent, waits for results, and stops everything at the end.
+# Functions of all examples, for POSIX sh: finds the programs, starts an agent, waits for results, and stops everything
+# at the end.
 #
 #   . "$(dirname "$0")/../common/example.sh"
 #
@@ -51,7 +52,8 @@ trap 'exit 143' TERM
 # The reader of the output has closed it (| head).
 trap 'exit 141' PIPE
 
-# start NAME COMMAND...: runs a command in the background until the example ends. Its output is in $work/NAME.log, its process ID in $pid.
+# start NAME COMMAND...: runs a command in the background until the example ends. Its output is in $work/NAME.log, its
+# process ID in $pid.
 start() {
 	log=$work/$1.log
 	shift
@@ -76,16 +78,17 @@ agent() {
 	eventually "the agent" 'curl -sf "$HOST:8500/v1/health/service/consul" | grep -q ServiceName'
 }
 
-# web NAME PORT: starts a web server that answers with its name. PUT /break makes it unhealthy (503), PUT /mend healthy. Its process ID is in $pid.
+# web NAME PORT: starts a web server that answers with its name. PUT /break makes it unhealthy (503), PUT /mend healthy.
+# Its process ID is in $pid.
 web() {
 	start "$1" node "$root/examples/common/web.mjs" "$1" "$HOST" "$2"
 	listening="http://$HOST:$2/"
 	eventually "$1 at $listening" 'curl -s -o /dev/null "$listening"'
 }
 
-# load_balancer OPTION...: runs disco-template with these options, which writes haproxy.cfg from haproxy.ctmpl. Each new file starts a new
-# HAProxy, which takes over the ports, and lets the old one finish its requests (-sf). The signal SIGUSR2 to the master process would be lost
-# while HAProxy is still reloading.
+# load_balancer OPTION...: runs disco-template with these options, which writes haproxy.cfg from haproxy.ctmpl. Each new
+# file starts a new HAProxy, which takes over the ports, and lets the old one finish its requests (-sf). The signal
+# SIGUSR2 to the master process would be lost while HAProxy is still reloading.
 load_balancer() {
 	undo() {
 		# Stop disco-template first, because it can start another HAProxy.
@@ -104,7 +107,8 @@ many() {
 	for _ in $(seq "$count"); do printf 'url = "%s"\n' "$url"; done | curl -sSf -K - "$@"
 }
 
-# eventually WHAT CONDITION: repeats the condition (a shell command) until it succeeds. Ends the example after half a minute.
+# eventually WHAT CONDITION: repeats the condition (a shell command) until it succeeds. Ends the example after half a
+# minute.
 eventually() {
 	tries=0
 	until eval "$2" >/dev/null 2>&1; do
@@ -118,8 +122,9 @@ eventually() {
 	done
 }
 
-# shows EXPECTED COMMAND...: repeats the command until it prints the expected text, and prints this text. Another run could print something
-# else, because the old and the new process of a load balancer both accept connections for a moment after a reload.
+# shows EXPECTED COMMAND...: repeats the command until it prints the expected text, and prints this text. Another run
+# could print something else, because the old and the new process of a load balancer both accept connections for a
+# moment after a reload.
 shows() {
 	expected=$(printf '%b' "$1")
 	shift

@@ -1,5 +1,5 @@
-// A web server for the examples: node web.mjs NAME HOST PORT. It answers with its name. /health answers 200 while it is healthy:
-// PUT /break makes it unhealthy (503), PUT /mend healthy. /metrics is for Prometheus.
+// A web server for the examples: node web.mjs NAME HOST PORT. It answers with its name. /health answers 200 while it is
+// healthy: PUT /break makes it unhealthy (503), PUT /mend healthy. /metrics is for Prometheus.
 import { createServer } from "node:http";
 
 const [name, host, port] = process.argv.slice(2);

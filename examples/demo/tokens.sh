@@ -1,5 +1,6 @@
 #!/bin/sh
-# Creates the first management token, a token for each program of the demo, and the agent's own tokens. Does nothing if they exist.
+# Creates the first management token, a token for each program of the demo, and the agent's own tokens. Does nothing if
+# they exist.
 set -eu
 umask 077
 

@@ -1,6 +1,6 @@
-// Presents the demo: shows with real requests each part that `docker compose up demo` started, then follows the changes.
-// DEMO_ONCE=1 stops after the tour. The exit status is 0 if everything worked, and 1 with a line about the missing part
-// otherwise.
+// Presents the demo: shows with real requests each part that `docker compose up demo` started, then follows the
+// changes. DEMO_ONCE=1 stops after the tour. The exit status is 0 if everything worked, and 1 with a line about the
+// missing part otherwise.
 import { Resolver } from "node:dns/promises";
 import { readFileSync } from "node:fs";
 import { request } from "node:http";

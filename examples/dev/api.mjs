@@ -20,7 +20,8 @@ server.listen(Number(process.env.PORT ?? 0), host, () => {
 	console.log(`listening ${typeof address === "object" ? address?.port : ""}`);
 });
 
-// The program that started this one holds the other end of its standard input. When that program ends, so does this one.
+// The program that started this one holds the other end of its standard input. When that program ends, so does this
+// one.
 process.stdin.resume();
 process.stdin.on("end", () => process.exit(0));
 process.stdin.on("error", () => process.exit(0));

@@ -27,7 +27,8 @@ start() {
 	docker run -d --name="fe-$1" --net=fe --net-alias=nginxnet -e SERVICE_80_NAME=nginx \
 		-e SERVICE_80_CHECK_TCP=true -e SERVICE_80_CHECK_INTERVAL=1s --expose 80 "$web_image" $web_command >/dev/null
 }
-# Prints the addresses that a container finds for a name, sorted. Docker's resolver forwards names that it does not know.
+# Prints the addresses that a container finds for a name, sorted. Docker's resolver forwards names that it does not
+# know.
 ask() {
 	docker run --rm --net=fe --dns "$bridge" "$client_image" nslookup "$1" 2>/dev/null |
 		sed -n '/^Name:/,$ s/^Address[^:]*: *\([0-9.]*\).*/\1/p' | sort -u || true

@@ -1,6 +1,6 @@
 #!/bin/sh
-# With etcd instead of an agent: a sidekick and disco-registrator write services into etcd, disco-template reads them, and HAProxy
-# balances the load.
+# With etcd instead of an agent: a sidekick and disco-registrator write services into etcd, disco-template reads them,
+# and HAProxy balances the load.
 set -eu
 . "$(dirname "$0")/../common/example.sh"
 needs curl jq haproxy etcd

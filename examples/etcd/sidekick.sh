@@ -1,5 +1,6 @@
 #!/bin/sh
-# Keeps the address of a service in etcd while the service answers, and removes it otherwise. disco-registrator replaces such scripts.
+# Keeps the address of a service in etcd while the service answers, and removes it otherwise. disco-registrator replaces
+# such scripts.
 #
 #   sidekick.sh NAME ADDRESS PORT
 #

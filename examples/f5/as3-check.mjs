@@ -1,6 +1,6 @@
-// node as3-check.mjs FILE...: checks whether the files are AS3 declarations, for the parts of AS3 that as3.json.ctmpl uses.
-// disco-template runs it before the new file replaces the old one. Names, types and limits come from F5's published schema (AS3
-// 3.56); the BIG-IP checks the rest.
+// node as3-check.mjs FILE...: checks whether the files are AS3 declarations, for the parts of AS3 that as3.json.ctmpl
+// uses. disco-template runs it before the new file replaces the old one. Names, types and limits come from F5's
+// published schema (AS3 3.56); the BIG-IP checks the rest.
 // Prints each fault with its place. Exit status: 0 no fault, 1 faults, 2 wrong arguments or no such file.
 import { readFileSync } from "node:fs";
 import { isIP } from "node:net";

@@ -1,5 +1,5 @@
-// A shop with a new checkout behind a flag: node shop.mjs HOST PORT. The key flags/new-checkout is the percentage of the customers that
-// get it. Changes apply immediately. While the agent does not answer, the last value stays.
+// A shop with a new checkout behind a flag: node shop.mjs HOST PORT. The key flags/new-checkout is the percentage of
+// the customers that get it. Changes apply immediately. While the agent does not answer, the last value stays.
 import { createHash } from "node:crypto";
 import { createServer } from "node:http";
 import { createClient } from "disco/client";

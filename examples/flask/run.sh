@@ -1,10 +1,12 @@
 #!/bin/sh
-# A Flask application: disco-env passes keys to it as settings, and disco-registrator registers it. The application needs no change.
+# A Flask application: disco-env passes keys to it as settings, and disco-registrator registers it. The application
+# needs no change.
 # It uses port 5050, because AirPlay uses port 5000 on macOS.
 set -eu
 . "$(dirname "$0")/../common/example.sh"
 needs curl jq dig python3
-# Finds a Python with Flask. Debian's python3-flask belongs to /usr/bin/python3, which may not be the first one on the PATH.
+# Finds a Python with Flask. Debian's python3-flask belongs to /usr/bin/python3, which may not be the first one on the
+# PATH.
 for python in python3 /usr/bin/python3; do
 	! "$python" -c "import flask" 2>/dev/null || break
 done

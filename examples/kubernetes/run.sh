@@ -1,6 +1,6 @@
 #!/bin/sh
-# Shows how disco replaces a Kubernetes Service: selector, port and targetPort, virtual address, headless names, probes, and variables
-# such as REDIS_MASTER_SERVICE_HOST.
+# Shows how disco replaces a Kubernetes Service: selector, port and targetPort, virtual address, headless names, probes,
+# and variables such as REDIS_MASTER_SERVICE_HOST.
 set -eu
 . "$(dirname "$0")/../common/example.sh"
 needs curl jq dig

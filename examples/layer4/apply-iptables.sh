@@ -1,5 +1,6 @@
 #!/bin/sh
-# sh apply-iptables.sh FILE: activates the rules in FILE (made from iptables.ctmpl) and adds the jumps to them. Needs root.
+# sh apply-iptables.sh FILE: activates the rules in FILE (made from iptables.ctmpl) and adds the jumps to them. Needs
+# root.
 # IPTABLES selects iptables-legacy or iptables-nft (default: iptables).
 set -eu
 iptables=${IPTABLES:-iptables}

@@ -1,7 +1,7 @@
 // One of several equal workers: node worker.mjs NAME HOST PORT.
 //
-// The leader's session holds the key workers/leader. The session ends when the worker's own check fails, so that the next leader does not
-// have to wait for a time-to-live.
+// The leader's session holds the key workers/leader. The session ends when the worker's own check fails, so that the
+// next leader does not have to wait for a time-to-live.
 import { createServer } from "node:http";
 import { createClient } from "disco/client";
 

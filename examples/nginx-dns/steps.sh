@@ -1,6 +1,6 @@
 #!/bin/sh
-# Load balancing with DNS alone, in five steps: containers find two web servers by name, and only the healthy one while the other is
-# down. Needs docker, dig, and an agent on port 53 of Docker's bridge:
+# Load balancing with DNS alone, in five steps: containers find two web servers by name, and only the healthy one while
+# the other is down. Needs docker, dig, and an agent on port 53 of Docker's bridge:
 #
 #   disco agent -dev -client 172.17.0.1 -dns-port 53 &
 #   BRIDGE=172.17.0.1 sh examples/nginx-dns/steps.sh

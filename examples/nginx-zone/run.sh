@@ -1,5 +1,6 @@
 #!/bin/sh
-# nginx follows the catalog through DNS, without a template or a reload. NGINX_PROGRAM selects another nginx than the one on the PATH.
+# nginx follows the catalog through DNS, without a template or a reload. NGINX_PROGRAM selects another nginx than the
+# one on the PATH.
 set -eu
 . "$(dirname "$0")/../common/example.sh"
 needs curl jq "${NGINX_PROGRAM:-nginx}"

@@ -1,6 +1,7 @@
 #!/bin/sh
-# Prints zone.conf if nginx can follow SRV records in an upstream, otherwise variable.conf. nginx can do this from 1.27.3 on, and
-# "nginx-plus", the commercial edition, in every version. NGINX_PROGRAM selects another nginx than the one on the PATH.
+# Prints zone.conf if nginx can follow SRV records in an upstream, otherwise variable.conf. nginx can do this from
+# 1.27.3 on, and "nginx-plus", the commercial edition, in every version. NGINX_PROGRAM selects another nginx than the
+# one on the PATH.
 set -eu
 version=$("${NGINX_PROGRAM:-nginx}" -v 2>&1)
 case $version in *nginx-plus*) echo zone.conf && exit ;; esac

@@ -3,7 +3,8 @@
 set -eu
 . "$(dirname "$0")/../common/example.sh"
 needs curl jq python3
-# The published file expects the check in /usr/local/bin, but here it is next to this script. A shorter interval saves time.
+# The published file expects the check in /usr/local/bin, but here it is next to this script. A shorter interval saves
+# time.
 sed "s#/usr/local/bin#$here#; s/10s/500ms/" "$here/redis.json" >"$work/redis.json"
 export REDIS_HOST="$HOST"
 agent -enable-local-script-checks -config-file "$work/redis.json"

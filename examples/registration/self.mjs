@@ -1,5 +1,5 @@
-// A service that registers itself: node self.mjs HOST PORT. It reports every second that it is healthy (a TTL check becomes critical
-// without reports), and deregisters itself after SIGTERM.
+// A service that registers itself: node self.mjs HOST PORT. It reports every second that it is healthy (a TTL check
+// becomes critical without reports), and deregisters itself after SIGTERM.
 import { createServer } from "node:http";
 import { createClient } from "disco/client";
 

@@ -1,5 +1,6 @@
 #!/bin/sh
-# Replaces the containers of a Compose service one after the other, without failed requests. README.md lists the requirements.
+# Replaces the containers of a Compose service one after the other, without failed requests. README.md lists the
+# requirements.
 #
 #   sh rolling.sh SERVICE
 #
@@ -25,14 +26,15 @@ fail() { say "$*" >&2; exit 1; }
 # Without curl, every new container would look unhealthy.
 command -v curl >/dev/null || fail "curl is missing; install it"
 
-# ask PATH: prints the registry's answer. curl reads the token from standard input, so that it is not in the process list.
+# ask PATH: prints the registry's answer. curl reads the token from standard input, so that it is not in the process
+# list.
 ask() {
 	{ [ -z "${CONSUL_HTTP_TOKEN:-}" ] || printf 'header = "X-Consul-Token: %s"\n' "$CONSUL_HTTP_TOKEN"; } |
 		curl -sSf --max-time 5 -K - "$registry/v1/$1"
 }
 
-# listed PATH CONTAINER: returns 0 if the answer contains the container, 1 if not, 2 without an answer. The registrator's IDs are
-# OWNER:CONTAINER:PORT.
+# listed PATH CONTAINER: returns 0 if the answer contains the container, 1 if not, 2 without an answer. The
+# registrator's IDs are OWNER:CONTAINER:PORT.
 listed() {
 	answer=$(ask "$1") || return 2
 	case $answer in *":$2:"*) return 0 ;; *) return 1 ;; esac

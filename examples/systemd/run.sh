@@ -1,5 +1,6 @@
 #!/bin/sh
-# Services that systemd runs: a sidekick unit registers each one (as with CoreOS and fleet), or disco-registrator registers all.
+# Services that systemd runs: a sidekick unit registers each one (as with CoreOS and fleet), or disco-registrator
+# registers all.
 # The example uses units of your user (systemctl --user) and removes them at the end.
 set -eu
 . "$(dirname "$0")/../common/example.sh"

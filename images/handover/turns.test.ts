@@ -13,6 +13,7 @@ function volume() {
 	const dir = mkdtempSync(join(tmpdir(), "disco-turns-"));
 	onTestFinished(() => rmSync(dir, { recursive: true }));
 	const events: string[] = [];
+
 	function start(id: string, changes: Partial<Container> = {}) {
 		const stop = new AbortController();
 		const haproxies = {
@@ -22,6 +23,7 @@ function volume() {
 				haproxies.isListening = false;
 			},
 		};
+
 		const serve: Container["serve"] = async (turn) => {
 			const stopped = once(turn.stop, "abort");
 			events.push(`${id} listens`);
@@ -30,15 +32,19 @@ function volume() {
 			haproxies.isListening = true;
 			events.push(`${id} stops for ${turn.stop.reason}`);
 		};
+
 		const check = async () => void events.push(`${id} checks`);
 		const parts = { id, network: "host", dir, haproxies, serve, check, clock: nodeClock, log: () => {} };
 		const ended = new Turns({ ...parts, stop: stop.signal, ...changes }).run().catch(errorMessage);
+
 		onTestFinished(async () => {
 			stop.abort();
 			await ended;
 		});
+
 		return ended;
 	}
+
 	const reached = (event: string) => expect.poll(() => events.at(-1), { timeout: 30_000 }).toBe(event);
 	return { dir, events, start, reached };
 }

@@ -6,7 +6,7 @@ import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { tryFlock } from "../../lib/process/flock.ts";
 import type { HaproxyProcesses } from "../haproxy/processes.ts";
 import { handoverReason } from "../supervisor.ts";
-import { type Peer, acceptVisitors, connectToHolder } from "./channel.ts";
+import { acceptVisitors, connectToHolder, type Peer } from "./channel.ts";
 import { History } from "./history.ts";
 
 const pollMs = 100;

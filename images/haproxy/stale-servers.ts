@@ -139,6 +139,8 @@ export class StaleServers {
 		if (release === undefined) return false;
 		if (!release.isHandedOver) return true;
 
-		return [...release.previousIds].some((id) => server.startsWith(id) && serverNameSuffix.test(server.slice(id.length)));
+		return [...release.previousIds].some(
+			(id) => server.startsWith(id) && serverNameSuffix.test(server.slice(id.length)),
+		);
 	}
 }

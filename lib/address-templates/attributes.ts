@@ -42,7 +42,10 @@ export const attributes: Readonly<Record<string, (address: InterfaceAddress) => 
 	binary: (address) => address.value.toString(2).padStart(bitWidth(address), "0"),
 	broadcast: (address) => formatValue(address, lastAddress(address)),
 	first_usable: (address) =>
-		formatValue(address, isTiny(address) || address.version === 6 ? networkAddress(address) : networkAddress(address) + 1n),
+		formatValue(
+			address,
+			isTiny(address) || address.version === 6 ? networkAddress(address) : networkAddress(address) + 1n,
+		),
 	flags: ({ flags }) => flags.join("|"),
 	hex: (address) => address.value.toString(16).padStart(bitWidth(address) / 4, "0"),
 	host: (address) => formatValue(address, address.value),
@@ -73,7 +76,10 @@ export function compareNetworkSize(one: InterfaceAddress, other: InterfaceAddres
 export const operations: Readonly<
 	Record<string, (address: InterfaceAddress, amount: bigint, isNegative: boolean) => InterfaceAddress>
 > = {
-	address: (address, amount, isNegative) => ({ ...address, value: (address.value + (isNegative ? -amount : amount)) & allOnes(address) }),
+	address: (address, amount, isNegative) => ({
+		...address,
+		value: (address.value + (isNegative ? -amount : amount)) & allOnes(address),
+	}),
 	network(address, amount, isNegative) {
 		const hosts = allOnes(address) ^ netmask(address);
 		const at = isNegative ? lastAddress(address) - amount + 1n : networkAddress(address) + amount;

@@ -1,6 +1,11 @@
 import { describe, expect, it } from "vitest";
 import { expandAddresses } from "./expand.ts";
-import { parseBareAddress, parseMacDefaultInterface, type InterfaceAddress, interfaceAddresses } from "./interface-address.ts";
+import {
+	type InterfaceAddress,
+	interfaceAddresses,
+	parseBareAddress,
+	parseMacDefaultInterface,
+} from "./interface-address.ts";
 
 const on = (name: string, flags: string[], ...cidrs: string[]): InterfaceAddress[] =>
 	cidrs.map((cidr) => {

@@ -151,12 +151,15 @@ function forwardableAddresses(addresses: readonly InterfaceAddress[], wantsPriva
 	return sortAddresses("default,type,size", usable).filter((address) => isPrivate(address) === wantsPrivate);
 }
 
-const formatFirst = (addresses: readonly InterfaceAddress[]) => (addresses[0] === undefined ? "" : addressText(addresses[0]));
+const formatFirst = (addresses: readonly InterfaceAddress[]) =>
+	addresses[0] === undefined ? "" : addressText(addresses[0]);
 const formatAll = (addresses: readonly InterfaceAddress[]) => addresses.map(addressText).join(" ");
 const addressesOfInterface = (name: string, addresses: readonly InterfaceAddress[]) =>
 	sortAddresses("type,size", filterAddresses(["name", name], addresses, true));
 const allForwardableAddresses = (addresses: readonly InterfaceAddress[], wantsPrivate: boolean) =>
-	sortAddresses("type,size", addresses).filter((address) => isPrivate(address) === wantsPrivate && isForwardable(address));
+	sortAddresses("type,size", addresses).filter(
+		(address) => isPrivate(address) === wantsPrivate && isForwardable(address),
+	);
 
 function parseInteger(word: string, min: number): number {
 	const value = /^[+-]?\d{1,9}$/.test(word) ? Number(word) : Number.NaN;
@@ -179,7 +182,11 @@ export const functions: Readonly<Record<string, TemplateFunction>> = {
 		isSource: true,
 		run: ([name = ""], addresses) => formatFirst(addressesOfInterface(name, addresses).filter(isForwardable)),
 	},
-	GetInterfaceIPs: { words: 1, isSource: true, run: ([name = ""], addresses) => formatAll(addressesOfInterface(name, addresses)) },
+	GetInterfaceIPs: {
+		words: 1,
+		isSource: true,
+		run: ([name = ""], addresses) => formatAll(addressesOfInterface(name, addresses)),
+	},
 	GetPrivateIP: source((addresses) => formatFirst(forwardableAddresses(addresses, true))),
 	GetPrivateIPs: source((addresses) => formatAll(allForwardableAddresses(addresses, true))),
 	GetPrivateInterfaces: source((addresses) => forwardableAddresses(addresses, true)),

@@ -73,7 +73,9 @@ export function addressText({ version, value }: Pick<InterfaceAddress, "version"
 }
 
 function defaultInterface(): string {
-	return process.platform === "darwin" ? parseMacDefaultInterface(macRoute()) : parseLinuxDefaultInterface(readOrEmpty("/proc/net/route"));
+	return process.platform === "darwin"
+		? parseMacDefaultInterface(macRoute())
+		: parseLinuxDefaultInterface(readOrEmpty("/proc/net/route"));
 }
 
 /** Returns the interface of the first default route (destination 0) in /proc/net/route; see proc(5). */

@@ -1,4 +1,4 @@
-import { parseBareAddress, type InterfaceAddress } from "./interface-address.ts";
+import { type InterfaceAddress, parseBareAddress } from "./interface-address.ts";
 
 /** Reserved networks by the number of the RFC that reserves them; templates can select addresses by this number. */
 export const rfcNetworks: Readonly<Record<string, readonly string[]>> = {

@@ -54,10 +54,14 @@ export function withoutOtherIncarnations<Member extends TaggedMember>(members: r
 
 	const incarnationByDatacenter = new Map<string | undefined, number>();
 	for (const { tags } of members.filter((member) => member.status !== "left" && isServer(member)))
-		incarnationByDatacenter.set(tags["dc"], Math.max(incarnationByDatacenter.get(tags["dc"]) ?? 0, readIncarnation(tags)));
+		incarnationByDatacenter.set(
+			tags["dc"],
+			Math.max(incarnationByDatacenter.get(tags["dc"]) ?? 0, readIncarnation(tags)),
+		);
 	incarnationByDatacenter.set(self.tags["dc"], readIncarnation(self.tags));
 
 	return members.filter(
-		(member) => !isServer(member) || readIncarnation(member.tags) === (incarnationByDatacenter.get(member.tags["dc"]) ?? 0),
+		(member) =>
+			!isServer(member) || readIncarnation(member.tags) === (incarnationByDatacenter.get(member.tags["dc"]) ?? 0),
 	);
 }

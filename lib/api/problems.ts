@@ -152,7 +152,9 @@ export interface VerdictOverview {
 	readonly Backup: { readonly Node: string; readonly Time: string; readonly AgeSeconds: number } | null;
 	readonly Certificates: readonly { readonly Source: string; readonly ValidUntil: string }[];
 	/** How many of each kind are healthy. `Services` is null if they could not be read. */
-	readonly Healthy: Readonly<Record<"Servers" | "Nodes" | "Routes", ReadyCount>> & { readonly Services: ReadyCount | null };
+	readonly Healthy: Readonly<Record<"Servers" | "Nodes" | "Routes", ReadyCount>> & {
+		readonly Services: ReadyCount | null;
+	};
 }
 
 /** The result of `/v1/disco/notify/test` for one receiver. */

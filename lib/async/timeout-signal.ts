@@ -12,7 +12,10 @@ const stepMsMax = 500;
  * they have listeners, so the timeout never fires. With a thousand hanging checks, probes would stop timing out within
  * minutes.
  */
-export function createTimeoutSignal(signal: AbortSignal, timeoutMs: number): { readonly signal: AbortSignal; end(): void } {
+export function createTimeoutSignal(
+	signal: AbortSignal,
+	timeoutMs: number,
+): { readonly signal: AbortSignal; end(): void } {
 	const controller = new AbortController();
 	const abort = () => controller.abort(new Error("aborted"));
 

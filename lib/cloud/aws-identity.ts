@@ -36,10 +36,16 @@ export async function awsRegion(settings: ProviderSettings, variables: Variables
 
 async function detectRegion(variables: Variables): Promise<string | undefined> {
 	const task = variables["ECS_CONTAINER_METADATA_URI_V4"];
-	if (task) return parseJsonResponse<{ TaskARN: string }>(await get(`${task}/task`), "the task's metadata").TaskARN?.split(":")[3];
+	if (task)
+		return parseJsonResponse<{ TaskARN: string }>(await get(`${task}/task`), "the task's metadata").TaskARN?.split(
+			":",
+		)[3];
 
 	const read = await openInstanceMetadata(variables);
-	return parseJsonResponse<{ region: string }>(await read("dynamic/instance-identity/document"), "the instance's metadata").region;
+	return parseJsonResponse<{ region: string }>(
+		await read("dynamic/instance-identity/document"),
+		"the instance's metadata",
+	).region;
 }
 
 /**

@@ -109,7 +109,10 @@ function instanceAddresses(settings: ProviderSettings, call: SignedCall): Promis
 			{ "Content-Type": "application/x-www-form-urlencoded; charset=utf-8" },
 			form.toString(),
 		);
-		return { items: findElementTexts(text, path), next: findElementTexts(text, "DescribeInstancesResponse/nextToken")[0] };
+		return {
+			items: findElementTexts(text, path),
+			next: findElementTexts(text, "DescribeInstancesResponse/nextToken")[0],
+		};
 	});
 }
 

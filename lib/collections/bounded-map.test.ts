@@ -23,9 +23,11 @@ test("evicts by weight, and reports each removal once", () => {
 	map.set("b", 1, 4);
 	map.set("a", 2, 4);
 	map.set("c", 1, 6);
+
 	expect([...map.keys()]).toEqual(["a", "c"]);
 	map.set("c", 2, 11);
 	expect([...map.values()]).toEqual([2]);
+
 	map.clear();
 	expect({ removed, size: map.size }).toEqual({ removed: ["a1", "b1", "c1", "a2"], size: 0 });
 });

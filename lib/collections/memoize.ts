@@ -1,5 +1,7 @@
 /** Caches the result of `compute` for each argument. Use it only for objects that never change. */
-export function memoizeByObject<Source extends object, Result>(compute: (source: Source) => Result): (source: Source) => Result {
+export function memoizeByObject<Source extends object, Result>(
+	compute: (source: Source) => Result,
+): (source: Source) => Result {
 	const results = new WeakMap<Source, Result>();
 	return (source) => {
 		const cached = results.get(source);

@@ -42,7 +42,11 @@ export async function exchange(url: URL, options: SendOptions & { readonly bytes
  * Returns the time that the `Retry-After` header specifies, in seconds or as a date. The result is at most `waitMsMax`
  * from now.
  */
-export function parseRetryAfter({ headers }: Pick<Reply, "headers">, nowMs: number, waitMsMax: number): number | undefined {
+export function parseRetryAfter(
+	{ headers }: Pick<Reply, "headers">,
+	nowMs: number,
+	waitMsMax: number,
+): number | undefined {
 	const header = headers["retry-after"] ?? "";
 	const atMs = /^\d+$/.test(header) ? nowMs + 1_000 * Number(header) : Date.parse(header);
 	return Number.isNaN(atMs) ? undefined : Math.min(atMs, nowMs + waitMsMax);

@@ -55,7 +55,10 @@ function parseProxy(text: string, name: string): HttpProxy {
 		protocol,
 		host: url.hostname.replace(/^\[|\]$/g, ""),
 		port: Number(url.port || (protocol === "https" ? 443 : 80)),
-		headers: credentials === ":" ? {} : { "proxy-authorization": `Basic ${Buffer.from(credentials, "latin1").toString("base64")}` },
+		headers:
+			credentials === ":"
+				? {}
+				: { "proxy-authorization": `Basic ${Buffer.from(credentials, "latin1").toString("base64")}` },
 	};
 }
 

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { FakeClock } from "../env/testing/index.ts";
-import { HaproxyClient, isNotListening, isNoReplyError } from "./client.ts";
+import { HaproxyClient, isNoReplyError, isNotListening } from "./client.ts";
 import { nodeTransport } from "./transport.ts";
 
 async function serve(onRequest: (socket: Socket, request: string) => void) {

@@ -1,5 +1,5 @@
 /** The client for HAProxy's Runtime API and master socket. */
 
 export { HaproxyClient, isNotListening, nodeHaproxyClient } from "./client.ts";
-export { HaproxyMaster, ignoreNoReply, configRejectedError } from "./master.ts";
-export { type Receiver, type SocketAddress, formatSocketAddress, type Transport } from "./transport.ts";
+export { configRejectedError, HaproxyMaster, ignoreNoReply } from "./master.ts";
+export { formatSocketAddress, type Receiver, type SocketAddress, type Transport } from "./transport.ts";

@@ -66,7 +66,8 @@ function* takeEntry(cursor: Cursor, depth: number): Steps<ConfigEntry> {
 
 	const key = takeString(cursor);
 	skipBlanks(cursor);
-	if (cursor.peek() !== ":") throw cursor.fail(`expected ":" after the key ${quoteShort(key)}, found ${describeNext(cursor)}`);
+	if (cursor.peek() !== ":")
+		throw cursor.fail(`expected ":" after the key ${quoteShort(key)}, found ${describeNext(cursor)}`);
 	cursor.skip(1);
 	skipBlanks(cursor);
 	return { key, at, value: yield* takeValue(cursor, depth + 1) };

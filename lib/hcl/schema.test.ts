@@ -85,6 +85,7 @@ test("names of Object.prototype are unknown keys too", () => {
 test("a single error lists every problem", () => {
 	const schema = { a: field.text, c: field.int, r: retry, p: field.blocks({ x: field.text }) };
 	const text = 'b = 1\nc = "z"\nr { q = 1 }\np { y = 1 }\np { z = 1 }\nd = 1';
+
 	const message = (run: () => unknown): string => {
 		try {
 			run();
@@ -93,6 +94,7 @@ test("a single error lists every problem", () => {
 		}
 		return "";
 	};
+
 	const lines = message(() => decode(text, schema)).split("\n");
 	expect(lines.map((line) => line.replace(/^(\S+ \S+ \S+ [^\s;]+).*/, "$1"))).toEqual([
 		'f.hcl:1:1: unknown key "b"',
@@ -102,6 +104,7 @@ test("a single error lists every problem", () => {
 		'f.hcl:4:5: unknown key "y"',
 		'f.hcl:5:5: unknown key "z"',
 	]);
+
 	const many = Array.from({ length: 1000 }, (_, i) => `k${i} = 1`).join("\n");
 	expect(message(() => decode(many, schema)).split("\n")).toHaveLength(21);
 });

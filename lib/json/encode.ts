@@ -49,7 +49,13 @@ export function encodeJson(value: Encodable, pretty = false, level = 0): string 
 }
 
 /** Joins the elements of a list or object, in the layout of `encodeJson`. */
-export function joinJsonElements(open: string, close: string, pieces: readonly string[], pretty: boolean, level: number): string {
+export function joinJsonElements(
+	open: string,
+	close: string,
+	pieces: readonly string[],
+	pretty: boolean,
+	level: number,
+): string {
 	if (pieces.length === 0) return open + close;
 	if (!pretty) return open + pieces.join(",") + close;
 	const outer = `\n${indentText.repeat(level)}`;

@@ -16,7 +16,7 @@ export {
 	unsigned64,
 } from "./decode.ts";
 export type { JsonBody, ParsedBody } from "./decode-body.ts";
-export { bodyLimits, bodyValue, decodeBody, parseBody, bodyText } from "./decode-body.ts";
+export { bodyLimits, bodyText, bodyValue, decodeBody, parseBody } from "./decode-body.ts";
 export type { Encodable } from "./encode.ts";
 export { compareUtf8, encodeJson, joinJsonElements } from "./encode.ts";
 export type { Json, JsonLimits } from "./parse.ts";

@@ -29,7 +29,8 @@ export function readNumber(reader: Position): number | bigint | undefined {
 	const wholeEnd = text.charCodeAt(first) === charCodes.zero ? first + 1 : digitsEnd(text, first);
 	if (wholeEnd === first) return undefined;
 
-	const fractionDigits = text.charCodeAt(wholeEnd) === charCodes.point ? digitsEnd(text, wholeEnd + 1) - wholeEnd - 1 : 0;
+	const fractionDigits =
+		text.charCodeAt(wholeEnd) === charCodes.point ? digitsEnd(text, wholeEnd + 1) - wholeEnd - 1 : 0;
 	const fractionEnd = fractionDigits === 0 ? wholeEnd : wholeEnd + 1 + fractionDigits;
 	const end = exponentEnd(text, fractionEnd);
 	reader.at = end;

@@ -80,7 +80,9 @@ export function* readJson(reader: Position, limits = noLimits): Steps<Json> {
 		checkLimits(open.length, count, limits.valuesMax);
 		skipSpace(reader);
 		const value =
-			reader.text[reader.at] === '"' ? (readString(reader) ?? (yield* readLongString(reader))) : beginValue(reader, open);
+			reader.text[reader.at] === '"'
+				? (readString(reader) ?? (yield* readLongString(reader)))
+				: beginValue(reader, open);
 
 		const root = value === undefined ? undefined : addValue(reader, open, value);
 		if (root !== undefined) return root;

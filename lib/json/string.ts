@@ -1,7 +1,7 @@
 import type { Steps } from "../async/steps.ts";
 import { DiscoError } from "../errors.ts";
 import type { Position } from "./number.ts";
-import { unexpectedEof, stepLength, unexpected } from "./reader.ts";
+import { stepLength, unexpected, unexpectedEof } from "./reader.ts";
 
 const quote = 0x22;
 const backslash = 0x5c;

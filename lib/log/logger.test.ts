@@ -28,11 +28,13 @@ it("uses the level of the longest name that contains a module", () => {
 	raft.warn("shown");
 	logger.named("agent.raft").debug("shown, too");
 	logger.named("agent.rafting").warn("hidden");
+
 	expect(lines.map((line) => line.replace(/^\S+ \[\w+\] +/, ""))).toEqual([
 		"agent.raft.log: shown\n",
 		"agent.raft: shown, too\n",
 	]);
 	expect([raft.isRead?.("info"), logger.isRead?.("warn")]).toEqual([false, false]);
+
 	logger.setLevel("info");
 	expect(raft.isRead?.("info")).toBe(true);
 });

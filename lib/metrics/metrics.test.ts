@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { FakeClock } from "../env/testing/index.ts";
-import { createMetrics, reportToFamilies, type MetricTable, formatMetrics } from "./index.ts";
+import { createMetrics, formatMetrics, type MetricTable, reportToFamilies } from "./index.ts";
 
 describe("metrics", () => {
 	it("sums up the last whole interval, and everything since the start", () => {
@@ -12,11 +12,13 @@ describe("metrics", () => {
 		expect(metrics.report().samples).toEqual([
 			{ name: "took", labels: {}, count: 2, sum: 6, min: 2, max: 4, sumSquares: 20 },
 		]);
+
 		clock.advance(10_000);
 		metrics.sample("took", 10);
 		const report = metrics.report();
 		expect(report.samples.map(({ sum }) => sum)).toEqual([6]);
 		expect(report.totals.samples.map(({ sum, count }) => [sum, count])).toEqual([[16, 3]]);
+
 		clock.advance(20_000);
 		expect(metrics.report().samples).toEqual([]);
 	});
@@ -69,6 +71,7 @@ describe("metrics", () => {
 		metrics.gauge("seen.total", () => 3);
 		metrics.sample("disco_took_seconds", 0.004, { step: "a" });
 		metrics.sample("disco_took_seconds", 70, { step: "a" });
+
 		const lines = formatMetrics(reportToFamilies(metrics.report(), "consul"), "openmetrics").split("\n");
 		expect(lines.filter((line) => !line.includes("_bucket"))).toEqual([
 			"# HELP consul_seen Things that\\nwere seen.",
@@ -82,6 +85,7 @@ describe("metrics", () => {
 			"# EOF",
 			"",
 		]);
+
 		const buckets = lines.filter((line) => line.includes("_bucket")).map((line) => line.replace(/.*le=/, ""));
 		expect(buckets.slice(0, 3)).toEqual(['"0.001"} 0', '"0.0025"} 0', '"0.005"} 1']);
 		expect(buckets.slice(-2)).toEqual(['"60"} 1', '"+Inf"} 2']);

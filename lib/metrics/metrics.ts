@@ -174,7 +174,9 @@ export function createMetrics<Table extends MetricTable = MetricTable>(
 			// Report the last complete interval; during the first interval, report the current one.
 			const hasCompleteInterval = now > startInterval;
 
-			const all = [...series.values()].sort((a, b) => (seriesKey(a.name, a.labels) < seriesKey(b.name, b.labels) ? -1 : 1));
+			const all = [...series.values()].sort((a, b) =>
+				seriesKey(a.name, a.labels) < seriesKey(b.name, b.labels) ? -1 : 1,
+			);
 			const sums = (kind: Series["kind"], pick: (each: Series) => Accumulator | undefined) =>
 				all.flatMap((each) => {
 					if (each.kind !== kind) return [];

@@ -53,7 +53,8 @@ export function* encodeInParts<T>(codec: Codec<T>, value: T): Generator<Uint8Arr
 	if (long?.is(value) !== true) return encode(codec, value);
 
 	try {
-		for (const _ of long.write(sharedWriter, value)) if (sharedWriter.sizeBytes >= partBytesMin) yield sharedWriter.finish();
+		for (const _ of long.write(sharedWriter, value))
+			if (sharedWriter.sizeBytes >= partBytesMin) yield sharedWriter.finish();
 	} catch (error) {
 		sharedWriter.finish();
 		throw error;

@@ -30,9 +30,9 @@ export {
 	u64Clamped,
 	u64Exact,
 } from "./codec.ts";
-export { readConverted, type Readable, readInSteps, readWithFastPath } from "./read-in-steps.ts";
+export { type Readable, readConverted, readInSteps, readWithFastPath } from "./read-in-steps.ts";
 export { Reader } from "./reader.ts";
-export { type StructField, struct, mappedStruct } from "./struct.ts";
+export { mappedStruct, type StructField, struct } from "./struct.ts";
 export { decodeTime, encodeTime } from "./time.ts";
 export { readValue, type Value, type ValueShape, valueReader, writeValue } from "./value.ts";
 export { ValueEndFinder } from "./value-end.ts";

@@ -65,6 +65,7 @@ function encodeNamed(name: string): Uint8Array {
 	const [kind = "", ...rest] = name.split(" ");
 	const argument = rest.join(" ");
 	const repeated = /^(\d+)x$/.exec(argument);
+
 	switch (kind) {
 		case "uint":
 			return encode(u64, Number(argument));
@@ -80,6 +81,7 @@ function encodeNamed(name: string): Uint8Array {
 		case "string":
 			return encode(string, repeated ? "x".repeat(Number(repeated[1])) : argument === "empty" ? "" : "a");
 	}
+
 	switch (name) {
 		case "duration 15s":
 			return encode(i64, 15e9);

@@ -1,12 +1,12 @@
 import { expect, it } from "vitest";
 import {
 	type Codec,
-	readConverted,
 	decode,
 	list,
 	mapOf,
 	nullable,
 	Reader,
+	readConverted,
 	readInSteps,
 	readValue,
 	recordOf,

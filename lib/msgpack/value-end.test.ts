@@ -46,6 +46,7 @@ describe("the end of a value", () => {
 			m: mapOf(string),
 		});
 		const bytes = encode(codec, { ...value, a: undefined });
+
 		fc.assert(
 			fc.property(fc.array(fc.nat(bytes.length - 1)), (cuts) => {
 				const end = new ValueEndFinder();
@@ -59,8 +60,8 @@ describe("the end of a value", () => {
 		fc.assert(
 			fc.property(fc.uint8Array({ maxLength: 30 }), (bytes) => {
 				const there = skipValue(bytes);
-				// `Reader` checks counts against the remaining bytes immediately, but `ValueEndFinder` only does so when it reaches
-				// the elements. Their errors can therefore differ, but both must fail.
+				// `Reader` checks counts against the remaining bytes immediately, but `ValueEndFinder` only does so when it
+				// reaches the elements. Their errors can therefore differ, but both must fail.
 				if (typeof there === "number") expect(found(bytes)).toBe(there);
 				else expect(typeof found(bytes)).toBe("string");
 			}),

@@ -56,10 +56,12 @@ describe.each(implementations)("$name disk", ({ make }) => {
 		await file.append([]);
 		await file.sync();
 		expect(file.sizeBytes).toBe(8);
+
 		await file.truncate(4);
 		await file.append([bytes("three")]);
 		await file.close();
 		await file.close();
+
 		const again = await disk.openAppend(`${dir}/log`);
 		expect(again.sizeBytes).toBe(9);
 		await again.append([bytes("!")]);
@@ -130,12 +132,14 @@ it("the Node disk reserves space while small pieces are appended, and releases i
 	await file.append([bytes("head ")]);
 	await file.sync();
 	for (let number = 0; number < 30; number++) await file.appendSynced([bytes(`${number} `.padStart(10_000))]);
+
 	const { size } = await stat(path);
 	expect(size).toBeGreaterThan(file.sizeBytes);
 	// This write is larger than the remaining space.
 	await file.appendSynced([new Uint8Array(size - file.sizeBytes + 1).fill(65)]);
 	await file.append([bytes("end")]);
 	await file.close();
+
 	const found = (await readFile(path)).toString("latin1");
 	expect(found.length).toBe(file.sizeBytes);
 	expect(found).toMatch(/^head +0 +1 +2 .* 29 A+end$/);

@@ -8,7 +8,7 @@ export { abandonedFileTarget, type StagedFile, stageFile, writeFileAtomic } from
 export { nodeClock } from "./clock.ts";
 export { nodeDisk } from "./disk.ts";
 export { makeDirs } from "./make-directories.ts";
-export { wrapSocket, peekFirstByte, nodeNetwork, socketOf } from "./network.ts";
+export { nodeNetwork, peekFirstByte, socketOf, wrapSocket } from "./network.ts";
 export { nodeRandom } from "./random.ts";
 export {
 	type ReadLimit,

@@ -18,6 +18,7 @@ interface Pair {
 function fakePair(): Pair {
 	const clock = new FakeClock();
 	const network = new FakeNetwork({ clock });
+
 	const soon = async <Value>(promise: Promise<Value>) => {
 		let over = false;
 		const done = () => {
@@ -30,6 +31,7 @@ function fakePair(): Pair {
 		}
 		return promise;
 	};
+
 	return { a: network.host("10.0.0.1"), b: network.host("10.0.0.2"), hostA: "10.0.0.1", hostB: "10.0.0.2", soon };
 }
 
@@ -82,9 +84,11 @@ describe.each(implementations)("$name network", ({ make }) => {
 			inbox.put({ packet: text(packet), from }),
 		);
 		const sender = await a.bindDatagram({ host: hostA, port: 0 }, (packet) => replies.put(text(packet)));
+
 		sender.send(bytes("ping"), receiver.local);
 		const { packet, from } = await soon(inbox.take());
 		expect({ packet, from }).toEqual({ packet: "ping", from: sender.local });
+
 		receiver.send(bytes("pong"), from);
 		expect(await soon(replies.take())).toBe("pong");
 		await sender.close();
@@ -112,16 +116,20 @@ describe.each(implementations)("$name network", ({ make }) => {
 		const near = await soon(a.connect(listener.local, { timeoutMs: 5000 }));
 		const far = await soon(accepted.take());
 		expect(near.remote).toEqual(listener.local);
+
 		const received = readAll(far);
 		for (let at = 0; at < 100; at++) await soon(near.write(bytes(`${at},`)));
 		await soon(far.write(bytes("hello")));
+
 		const incoming = near.incoming[Symbol.asyncIterator]();
 		expect(text((await soon(incoming.next())).value)).toBe("hello");
 		await soon(near.close());
 		expect(await soon(received)).toBe(Array.from({ length: 100 }, (_, at) => `${at},`).join(""));
+
 		await soon(near.close());
 		await soon(far.close());
 		await expect(soon(near.write(bytes("late")))).rejects.toMatchObject({ code: "CONNECTION_LOST" });
+
 		await listener.close();
 	});
 
@@ -133,18 +141,22 @@ describe.each(implementations)("$name network", ({ make }) => {
 		const far = await soon(accepted.take());
 		const total = 16 * 1024 * 1024;
 		let written = 0;
+
 		const writing = (async () => {
 			for (; written < total; written += 65_536) await near.write(new Uint8Array(65_536));
 			await near.close();
 		})();
+
 		await new Promise((resolve) => nodeClock.after(100, () => resolve(undefined)));
 		expect(written).toBeLessThan(total);
 		let read = 0;
+
 		await soon(
 			(async () => {
 				for await (const chunk of far.incoming) read += chunk.length;
 			})(),
 		);
+
 		await soon(writing);
 		expect(read).toBe(total);
 		await soon(far.close());

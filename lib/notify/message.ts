@@ -55,7 +55,8 @@ export function formatPayload(kind: Receiver["kind"], message: Message): Payload
 			return { headers, body: formatBody([], message, textBytesMax) };
 		}
 		case "slack": {
-			const escapeLine = (line: string) => line.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;");
+			const escapeLine = (line: string) =>
+				line.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;");
 			const text = formatBody([title], message, textBytesMax, escapeLine);
 			return json({ text, mrkdwn: false, unfurl_links: false, unfurl_media: false });
 		}

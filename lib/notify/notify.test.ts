@@ -39,6 +39,7 @@ it("keeps messages within each receiver's size, and markup as text", () => {
 	};
 	const message = { Node: "büro", Changes: Array.from({ length: 200 }, () => change), LeftOut: 5 };
 	const ntfy = formatPayload("ntfy", message);
+
 	expect(Buffer.byteLength(ntfy.body)).toBeLessThan(4_096);
 	expect(ntfy.body).toContain(`and ${205 - (ntfy.body.match(/^Failure/gm)?.length ?? 0)} more`);
 	expect(ntfy.headers).toMatchObject({ Title: "disco on b?ro: 200 problems began", Priority: "high" });

@@ -1,8 +1,8 @@
 import type { NotifyResult } from "../api/index.ts";
 import { errorCode } from "../errors.ts";
-import { exchange, type Reply, parseRetryAfter } from "../fetch/exchange.ts";
+import { exchange, parseRetryAfter, type Reply } from "../fetch/exchange.ts";
 import type { SendOptions } from "../fetch/send-request.ts";
-import { type Message, formatPayload } from "./message.ts";
+import { formatPayload, type Message } from "./message.ts";
 import type { Receiver } from "./receivers.ts";
 
 const timeoutMs = 10_000;

@@ -111,7 +111,12 @@ export function parseFlags<const Specs extends FlagSpecs>(
 		else values[name] = value;
 	}
 
-	return { values: values as ParsedFlags<Specs>["values"], inOrder, rest: [...positionals, ...args.slice(position)], help };
+	return {
+		values: values as ParsedFlags<Specs>["values"],
+		inOrder,
+		rest: [...positionals, ...args.slice(position)],
+		help,
+	};
 }
 
 /** Parses a boolean in the forms that Go's `strconv.ParseBool` accepts. Returns undefined for anything else. */

@@ -93,7 +93,9 @@ export function stopRecipients(root: ProcessInfo, tree: Tree, signal: NodeJS.Sig
 	}
 
 	// A package manager forwards the signal to its child, which is enough unless that is a shell.
-	const children = childrenOf(root, tree).filter((child) => kind !== "package manager" || classifyProcess(child) === "shell");
+	const children = childrenOf(root, tree).filter(
+		(child) => kind !== "package manager" || classifyProcess(child) === "shell",
+	);
 	const below = children.flatMap((child) => stopRecipients(child, tree, signal));
 	return isImpatient(root, tree) ? below : [root, ...below];
 }

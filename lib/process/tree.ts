@@ -1,12 +1,12 @@
 import { isGroupRunning, signalGroup, signalProcess } from "./group.ts";
 import { catches, ignores, listProcesses, type ProcessInfo, processLink, readProcess } from "./process-table.ts";
 import {
+	findRoots,
 	handlesReload,
 	isImpatient,
 	isWrapper,
 	maySuspend,
 	reloadRecipients,
-	findRoots,
 	stopRecipients,
 } from "./recipients.ts";
 
@@ -148,7 +148,8 @@ export class ProcessTree implements ProcessSet {
 		}
 
 		if (!isOverdue) return;
-		for (const member of members) if (!isWorker(member) && !isImpatient(member, members)) this.#signalOnce(member, signal);
+		for (const member of members)
+			if (!isWorker(member) && !isImpatient(member, members)) this.#signalOnce(member, signal);
 	}
 
 	#signalOnce(member: ProcessInfo, signal: NodeJS.Signals): void {

@@ -5,17 +5,20 @@ it("lets only a few start at a time, in order, and the next one when one has end
 	const turns = createProcessTurns(2);
 	const order: number[] = [];
 	const releases = new Map<number, () => void>();
+
 	const all = Array.from({ length: 4 }, async (_, at) => {
 		const release = await turns.next();
 		order.push(at);
 		releases.set(at, release);
 	});
+
 	await Promise.all(all.slice(0, 2));
 	expect(order).toEqual([0, 1]);
 	releases.get(1)?.();
 	releases.get(1)?.();
 	await all[2];
 	expect(order).toEqual([0, 1, 2]);
+
 	// No more processes exit, but a long-running process gives up its slot after a while.
 	await all[3];
 	expect(order).toEqual([0, 1, 2, 3]);

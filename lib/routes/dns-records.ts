@@ -1,4 +1,4 @@
-import { asList, parseObject, asString } from "../json/json-object.ts";
+import { asList, asString, parseObject } from "../json/json-object.ts";
 import { routeKeys } from "./keys.ts";
 
 const prefix = `${routeKeys.state}records/`;

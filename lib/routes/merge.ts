@@ -64,7 +64,8 @@ function mergeReports(reports: ReadonlyMap<Balancer, RouteReport>, balancers: re
 	});
 
 	const nonReporters = balancers.filter((tool) => !reports.has(tool) && (tool.RoutesLeftOut ?? 0) === 0);
-	if (nonReporters.length > 0) problems.push(`the balancers disagree: ${joinHosts(nonReporters)} does not report this route`);
+	if (nonReporters.length > 0)
+		problems.push(`the balancers disagree: ${joinHosts(nonReporters)} does not report this route`);
 	const warnings = [...new Set(all.flatMap(({ Warnings = [] }) => Warnings))];
 
 	const ServedAt = all

@@ -94,7 +94,8 @@ function winsLookup(match: RouterMatch, own: RouterMatch): boolean {
 }
 
 function hostsOverlap(host: string, pattern: string): boolean {
-	if (!pattern.startsWith("~")) return host === pattern || wildcardForHost(host) === pattern || wildcardForHost(pattern) === host;
+	if (!pattern.startsWith("~"))
+		return host === pattern || wildcardForHost(host) === pattern || wildcardForHost(pattern) === host;
 	// The text before the first dot may fall within the label that the wildcard matches.
 	return new RegExp(host.startsWith("*") ? pattern.replace(/^[^.]*/, "") : pattern.slice(1)).test(host);
 }

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type Router, routersMeta, parseRoutersMeta } from "./translated-routers.ts";
+import { parseRoutersMeta, type Router, routersMeta } from "./translated-routers.ts";
 
 const routers = Array.from(
 	{ length: 30 },

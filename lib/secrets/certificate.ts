@@ -82,7 +82,10 @@ export function storedCertificates({ files = [], otherPaths = [], data = {} }: S
 		const chain = [leaf];
 		for (const child of chain) {
 			chain.push(
-				...caCerts.filter((candidate) => !chain.includes(candidate) && child.checkIssued(candidate) && child.verify(candidate.publicKey)),
+				...caCerts.filter(
+					(candidate) =>
+						!chain.includes(candidate) && child.checkIssued(candidate) && child.verify(candidate.publicKey),
+				),
 			);
 		}
 
@@ -106,7 +109,9 @@ function hasNames(leaf: X509Certificate, data: Readonly<Record<string, string>>)
 	const subject = normalizeName(/^CN=(.*)$/m.exec(leaf.subject ?? "")?.[1]?.replace(/\\(.)/g, "$1") ?? "");
 	if (commonName !== "" && normalizeName(commonName) !== subject) return false;
 
-	const wanted = ["alt_names", "ip_sans", "uri_sans"].flatMap((name) => data[name]?.split(",") ?? []).map(normalizeName);
+	const wanted = ["alt_names", "ip_sans", "uri_sans"]
+		.flatMap((name) => data[name]?.split(",") ?? [])
+		.map(normalizeName);
 	const found = (leaf.subjectAltName ?? "")
 		.split(", ")
 		.flatMap((entry) => /^(?:DNS|IP Address|URI|email):(.*)/.exec(entry)?.[1] ?? [])

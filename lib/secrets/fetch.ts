@@ -2,7 +2,7 @@ import type { Clock, Random } from "../env/index.ts";
 import { DiscoError } from "../errors.ts";
 import { type Api, type Data, hasStatus, VaultError, type VaultResponse } from "./api.ts";
 import type { Certificate } from "./certificate.ts";
-import { type Lease, createLease } from "./lease.ts";
+import { createLease, type Lease } from "./lease.ts";
 import { enginePath, type Mount, type Mounts } from "./mounts.ts";
 import { Redactor } from "./redactor.ts";
 import type { Secret, SecretRequest } from "./request.ts";
@@ -40,7 +40,11 @@ export async function fetchSecret(request: SecretRequest, token: string, deps: F
 	const polled = (value: unknown): Fetched => ({
 		value,
 		kind: "static",
-		lease: createLease({ seconds: settings.defaultLeaseMs / 1000, renewable: false }, askedAtMs, jitteredThreshold(deps)),
+		lease: createLease(
+			{ seconds: settings.defaultLeaseMs / 1000, renewable: false },
+			askedAtMs,
+			jitteredThreshold(deps),
+		),
 	});
 
 	let response: VaultResponse | undefined;
@@ -109,7 +113,8 @@ function determineLifetime(
 	if ("certificate" in data && typeof data["expiration"] === "number") {
 		return withLifetime("certificate", data["expiration"] - clock.nowMs() / 1000);
 	}
-	if ("secret_id" in data && typeof data["secret_id_ttl"] === "number") return withLifetime("lease", data["secret_id_ttl"]);
+	if ("secret_id" in data && typeof data["secret_id_ttl"] === "number")
+		return withLifetime("lease", data["secret_id_ttl"]);
 
 	const isLimited = !settings.compat && mount?.kv !== 0;
 	return withLifetime("static", isLimited ? Math.min(seconds, settings.defaultLeaseMs / 1000) : seconds);

@@ -130,7 +130,8 @@ export class KeptSecret {
 		for (const warning of fetched.warnings ?? [])
 			log[isFirst ? "warn" : "debug"](`${id}: warning from Vault: ${warning}`);
 		if (fetched.lease !== undefined && settings.lasts) this.#maintainLease(fetched, fetched.lease);
-		for (const listener of this.listeners) this.#serve(listener, expiryTimesMs.length > 0 ? Math.min(...expiryTimesMs) : undefined);
+		for (const listener of this.listeners)
+			this.#serve(listener, expiryTimesMs.length > 0 ? Math.min(...expiryTimesMs) : undefined);
 	}
 
 	#maintainLease({ created, kind }: Fetched, lease: Lease): void {
@@ -195,7 +196,8 @@ export class KeptSecret {
 			if (token !== undefined) keeper.refused(token, error);
 			const hasNewToken = token !== undefined && keeper.known !== undefined && keeper.known !== token;
 			if (hasNewToken) this.#load();
-			else this.#handleFailure(error instanceof DiscoError ? error : new DiscoError("VAULT_FAILED", errorMessage(error)));
+			else
+				this.#handleFailure(error instanceof DiscoError ? error : new DiscoError("VAULT_FAILED", errorMessage(error)));
 			return;
 		}
 

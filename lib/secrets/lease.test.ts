@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { type Lease, createLease, nextStep } from "./lease.ts";
+import { createLease, type Lease, nextStep } from "./lease.ts";
 
 const full = createLease({ seconds: 30, renewable: true }, 0, 0.9);
 

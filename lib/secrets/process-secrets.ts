@@ -67,7 +67,10 @@ export class ProcessSecrets {
 	}
 
 	expiries(): readonly Expiry[] {
-		return (this.#vaults.at(-1)?.expiries() ?? []).map((expiry) => ({ ...expiry, Name: this.redactor.redact(expiry.Name) }));
+		return (this.#vaults.at(-1)?.expiries() ?? []).map((expiry) => ({
+			...expiry,
+			Name: this.redactor.redact(expiry.Name),
+		}));
 	}
 
 	/** Stops the renewals, and revokes the leases if that is configured. Call it after the child has exited. */

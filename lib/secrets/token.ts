@@ -5,8 +5,8 @@ import { DiscoError, errorCode } from "../errors.ts";
 import type { Logger } from "../log/index.ts";
 import { type Api, hasStatus } from "./api.ts";
 import type { FailureLog } from "./failure-log.ts";
-import { type Grant, isGone, LeaseKeeper, createLease } from "./lease.ts";
-import { type Auth, Login, readCredential, parseVaultToken, unwrap } from "./login.ts";
+import { createLease, type Grant, isGone, LeaseKeeper } from "./lease.ts";
+import { type Auth, Login, parseVaultToken, readCredential, unwrap } from "./login.ts";
 import type { VaultSettings } from "./settings.ts";
 
 const subject = "vault.token";

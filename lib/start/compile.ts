@@ -13,7 +13,7 @@ import v8 from "node:v8";
 import type { Script } from "node:vm";
 import { keepDebuggerClosed } from "./debugger.ts";
 import { compile, compiledName, type runParts } from "./parts.ts";
-import { sampleResponse, programs, prepareSampleRuns } from "./sample-runs.ts";
+import { prepareSampleRuns, programs, sampleResponse } from "./sample-runs.ts";
 import { packCompiled } from "./stored.ts";
 
 /** Timeout for one sample run. */

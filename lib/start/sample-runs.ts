@@ -7,7 +7,10 @@ const template = `{{ range services }}{{ range service .Name }}{{ .Node }} {{ .A
 export const programs: readonly string[] = ["disco", "disco-template", "disco-env", "disco-registrator"];
 
 /** Writes sample templates to `dir`, and returns command lines that exercise each program's most common functions. */
-export function prepareSampleRuns(address: string, dir: string): Readonly<Record<string, readonly (readonly string[])[]>> {
+export function prepareSampleRuns(
+	address: string,
+	dir: string,
+): Readonly<Record<string, readonly (readonly string[])[]>> {
 	const source = join(dir, "a.ctmpl");
 	writeFileSync(source, template);
 	const secrets = join(dir, "secrets.ctmpl");

@@ -12,7 +12,9 @@ export interface OtlpResponse {
  * everything.
  */
 export function describePartialSuccess(response: OtlpResponse): string | undefined {
-	const { rejected, message } = isProtobuf(response) ? parseProtobufPartial(response.body) : parseJsonPartial(response.body);
+	const { rejected, message } = isProtobuf(response)
+		? parseProtobufPartial(response.body)
+		: parseJsonPartial(response.body);
 	if (!(rejected > 0) && message === "") return undefined;
 	return `${rejected} rejected${message === "" ? "" : `: ${quoteShort(message)}`}`;
 }

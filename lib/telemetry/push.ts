@@ -41,7 +41,9 @@ export function pushMetrics(options: {
 		return async (snapshot, signal) => {
 			// Skipping a push loses nothing, because the values are totals since the start.
 			if (sender.waitMs() > 0) return;
-			await attempt(signal, () => sender.send(otlpMetrics(snapshot, { resource, startMs, nowMs: clock.nowMs() }), signal));
+			await attempt(signal, () =>
+				sender.send(otlpMetrics(snapshot, { resource, startMs, nowMs: clock.nowMs() }), signal),
+			);
 		};
 	});
 

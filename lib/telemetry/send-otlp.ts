@@ -4,7 +4,7 @@ import { exchange } from "../fetch/exchange.ts";
 import type { Logger } from "../log/index.ts";
 import type { OtlpDestination } from "./destinations.ts";
 import { metricsRequest, tracesRequest } from "./otlp-messages.ts";
-import { describeRejection, describePartialSuccess, retryAfterMs } from "./otlp-response.ts";
+import { describePartialSuccess, describeRejection, retryAfterMs } from "./otlp-response.ts";
 import { encodeMessage } from "./protobuf.ts";
 
 const timeoutMs = 10_000;

@@ -28,7 +28,11 @@ export async function startTelemetry(
 	let stopOffer = () => {};
 	if (prefix) {
 		const { metricsSocket, serveMetricsOnSocket } = await import("../metrics/socket.ts");
-		stopOffer = await serveMetricsOnSocket(metricsSocket(prefix, program.name), await program.load(true), program.logger);
+		stopOffer = await serveMetricsOnSocket(
+			metricsSocket(prefix, program.name),
+			await program.load(true),
+			program.logger,
+		);
 	}
 
 	if ((environment.DISCO_TELEMETRY ?? "").trim() === "" && configured.length === 0) return async () => stopOffer();

@@ -45,7 +45,9 @@ export function createStatsdEncoder({ kind, tags, gaugeHost = "" }: Omit<StatsdD
 	}
 
 	return (families: readonly MetricFamily[]): readonly string[] =>
-		packLines(families.flatMap((family) => family.points.flatMap(({ labels, value }) => formatSeries(family, labels, value))));
+		packLines(
+			families.flatMap((family) => family.points.flatMap(({ labels, value }) => formatSeries(family, labels, value))),
+		);
 }
 
 function timerLines(

@@ -6,7 +6,7 @@ import { buffer } from "node:stream/consumers";
 import { describe, expect, it } from "vitest";
 import { FakeClock } from "../env/testing/index.ts";
 import { createLogger, silentLogger } from "../log/index.ts";
-import { createMetrics, reportToFamilies, type MetricTable } from "../metrics/index.ts";
+import { createMetrics, type MetricTable, reportToFamilies } from "../metrics/index.ts";
 import { destinationsIn, parseDestinations } from "./destinations.ts";
 import { pushMetrics } from "./index.ts";
 import { metricsRequest } from "./otlp-messages.ts";
@@ -70,10 +70,12 @@ describe("statsd", () => {
 			"consul.raft.apply:2|c",
 			"disco_took_seconds:20|ms",
 		]);
+
 		metrics.count("raft.apply");
 		for (let value = 0; value < 200; value++) metrics.sample("api.http", value, { method: "GET" });
 		const lines = plain(families()).join("\n").split("\n");
 		expect(lines).toContain("consul.raft.apply:1|c");
+
 		const timers = lines.filter((line) => line.endsWith("|ms|@0.500000"));
 		expect([timers.length, timers.at(-1)]).toEqual([100, "consul.api.http.GET:199|ms|@0.500000"]);
 	});
@@ -115,6 +117,7 @@ describe("otlp", () => {
 	it("reaches a receiver and StatsD, and continues after failures", async () => {
 		const requests: IncomingMessage[] = [];
 		const bodies: string[] = [];
+
 		const server = createServer((request, response) => {
 			requests.push(request);
 			void buffer(request).then((body) => {
@@ -123,6 +126,7 @@ describe("otlp", () => {
 				server.emit("answered");
 			});
 		}).listen(0, "127.0.0.1");
+
 		const socket = createSocket("udp4").bind(0, "127.0.0.1");
 		await Promise.all([once(server, "listening"), once(socket, "listening")]);
 		const { clock, families } = measured();
@@ -137,20 +141,24 @@ describe("otlp", () => {
 		});
 		const packet = once(socket, "message");
 		const answered = once(server, "answered");
+
 		clock.advance(10_000);
 		expect(String((await packet)[0])).toContain("consul.raft.apply:2|c");
 		await answered;
+
 		const again = once(server, "answered");
 		// The next push is scheduled when both destinations are done.
 		while (bodies.length < 2) {
 			await new Promise(setImmediate);
 			clock.advance(10_000);
 		}
+
 		await again;
 		await stop();
 		server.close();
 		socket.close();
 		expect(requests[1]).toMatchObject({ url: "/v1/metrics", headers: { "x-key": "k" } });
+
 		const [sent] = (JSON.parse(bodies[1] ?? "") as { resourceMetrics: { scopeMetrics: { metrics: object[] }[] }[] })
 			.resourceMetrics;
 		expect(sent?.scopeMetrics[0]?.metrics).toContainEqual(

@@ -3,9 +3,9 @@ import type { Socket } from "node:net";
 import { createServer, type TLSSocket } from "node:tls";
 import type { Connection } from "../env/index.ts";
 import { assert, DiscoError } from "../errors.ts";
-import { wrapSocket, socketOf } from "../node/index.ts";
+import { socketOf, wrapSocket } from "../node/index.ts";
 import { contextOptions, type TlsFiles } from "./files.ts";
-import { explainCertificateError, verifyErrorCode, explainHandshakeError } from "./reasons.ts";
+import { explainCertificateError, explainHandshakeError, verifyErrorCode } from "./reasons.ts";
 
 /** An accepted TLS connection, with information about the peer. */
 export interface AcceptedTls {

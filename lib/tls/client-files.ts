@@ -74,7 +74,10 @@ function readOrThrow<T>(path: string, label: string, read: () => T): T {
 	try {
 		return read();
 	} catch (error) {
-		throw new DiscoError("TLS_FILE_UNREADABLE", `${label} ${path}: ${errorMessage(error)}; specify a readable PEM file`);
+		throw new DiscoError(
+			"TLS_FILE_UNREADABLE",
+			`${label} ${path}: ${errorMessage(error)}; specify a readable PEM file`,
+		);
 	}
 }
 

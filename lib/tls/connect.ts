@@ -2,8 +2,8 @@ import { once } from "node:events";
 import { checkServerIdentity, connect, type SecureContext } from "node:tls";
 import type { Connection } from "../env/index.ts";
 import { assert, DiscoError } from "../errors.ts";
-import { wrapSocket, socketOf } from "../node/index.ts";
-import { explainCertificateError, verifyErrorCode, explainHandshakeError } from "./reasons.ts";
+import { socketOf, wrapSocket } from "../node/index.ts";
+import { explainCertificateError, explainHandshakeError, verifyErrorCode } from "./reasons.ts";
 
 export interface ConnectTlsOptions {
 	readonly context: SecureContext;
@@ -51,7 +51,10 @@ export async function connectTls(connection: Connection, options: ConnectTlsOpti
 		await once(socket, "secureConnect", { signal: timeout });
 		if (nameError !== undefined) throw nameError;
 		if (!socket.authorized)
-			throw new DiscoError("TLS_REFUSED", explainCertificateError(verifyErrorCode(socket), socket.getPeerX509Certificate()));
+			throw new DiscoError(
+				"TLS_REFUSED",
+				explainCertificateError(verifyErrorCode(socket), socket.getPeerX509Certificate()),
+			);
 		return wrapSocket(socket, halfOpen, onSilentEnd);
 	} catch (error) {
 		socket.on("error", () => undefined);

@@ -1,4 +1,7 @@
-/** Handles TLS: the options of every client, the configuration and files of an interface, and both sides of a connection between agents. */
+/**
+ * Handles TLS: the options of every client, the configuration and files of an interface, and both sides of a connection
+ * between agents.
+ */
 
 export { type AcceptedTls, createTlsAcceptor, type TlsAcceptor } from "./accept.ts";
 export { allCiphers, ciphersNamed, knownCiphers } from "./balancer-ciphers.ts";

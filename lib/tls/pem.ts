@@ -3,7 +3,7 @@ import { readdirSync, realpathSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { errorMessage } from "../errors.ts";
 import { readBytesSync } from "../node/read-text.ts";
-import { utf16Order, stripByteOrderMark } from "../text/index.ts";
+import { stripByteOrderMark, utf16Order } from "../text/index.ts";
 
 const fileBytesMax = 4 * 1024 * 1024;
 /** Maximum depth of subdirectories in a CA directory. */

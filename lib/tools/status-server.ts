@@ -2,7 +2,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { errorMessage } from "../errors.ts";
 import type { Logger } from "../log/index.ts";
-import { contentTypes, parseMetricsFormat, type MetricFamily, formatMetrics } from "../metrics/index.ts";
+import { contentTypes, formatMetrics, type MetricFamily, parseMetricsFormat } from "../metrics/index.ts";
 
 export interface Page {
 	readonly status: number;

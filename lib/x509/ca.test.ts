@@ -8,6 +8,7 @@ test("a CA signs certificates that verify against its own certificate", () => {
 	const root = new X509Certificate(ca.certificate);
 	expect(root.ca).toBe(true);
 	expect(root.verify(root.publicKey)).toBe(true);
+
 	const { publicKey, privateKey } = createKeyPair();
 	const subject = { commonName: "web", uris: ["spiffe://x/svc/web"], dnsNames: ["web.example"] };
 	const signed = new X509Certificate(signCertificate(ca, { publicKey, subject, days: 1, nowMs }));

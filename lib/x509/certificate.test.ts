@@ -28,6 +28,7 @@ it("a CA is self-signed, and is the issuer of the certificates that it signs", (
 	expect(ca.certificate.ca).toBe(true);
 	expect(ca.certificate.subject).toBe("O=disco\nCN=Test CA");
 	expect(ca.certificate.verify(ca.publicKey)).toBe(true);
+
 	const keys = generateKeyPairSync("ec", { namedCurve: "prime256v1" });
 	const leaf = new X509Certificate(
 		createCertificate(
@@ -44,6 +45,7 @@ it("a CA is self-signed, and is the issuer of the certificates that it signs", (
 			ca.privateKey,
 		),
 	);
+
 	expect(leaf.ca).toBe(false);
 	expect(leaf.verify(ca.publicKey)).toBe(true);
 	expect(leaf.checkIssued(ca.certificate)).toBe(true);

@@ -13,7 +13,7 @@ import {
 	unsignedInteger,
 	utf8String,
 } from "./der.ts";
-import { statedKeyId, rawSubject } from "./issuer.ts";
+import { rawSubject, statedKeyId } from "./issuer.ts";
 
 const dayMs = 86_400_000;
 /** Certificates are backdated by a minute, so that peers whose clocks are slightly behind accept them. */

@@ -45,6 +45,7 @@ it("refuses requests that were changed, and other texts", () => {
 		);
 	const [signed] = derElements(derElements(bytes)[0]?.content ?? bytes);
 	const start = bytes.indexOf(signed?.bytes ?? "");
+
 	for (let at = start; at < start + (signed?.bytes.length ?? 0); at++) {
 		const changed = Buffer.from(bytes);
 		changed[at] = (changed[at] ?? 0) ^ 0x04;

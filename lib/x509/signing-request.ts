@@ -1,7 +1,7 @@
 import { createPublicKey, type KeyObject, sign, verify } from "node:crypto";
 import { DiscoError, errorMessage } from "../errors.ts";
 import { type AlternativeNames, decodeNames, encodeNames } from "./alternative-names.ts";
-import { signatureDigest, signatureAlgorithm } from "./certificate.ts";
+import { signatureAlgorithm, signatureDigest } from "./certificate.ts";
 import { bitString, context, objectIdentifier, octetString, sequence, set, unsignedInteger } from "./der.ts";
 import { childrenOf, type DerElement, derElements, dottedIdentifier } from "./der-reader.ts";
 

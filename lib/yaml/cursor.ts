@@ -50,7 +50,8 @@ export class Cursor {
 	/** Whether a document ends here: at the end of the text, at `---` or at `...`. */
 	get isDocumentEnd(): boolean {
 		return (
-			this.code === char.end || (this.at === this.lineStart && (this.isTripleMark(char.minus) || this.isTripleMark(char.point)))
+			this.code === char.end ||
+			(this.at === this.lineStart && (this.isTripleMark(char.minus) || this.isTripleMark(char.point)))
 		);
 	}
 

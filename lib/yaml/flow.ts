@@ -49,7 +49,10 @@ export class FlowReader {
 
 			if (!isPair && cursor.lineStart !== lineStart) cursor.fail(at, "did not find expected ',' or ']'");
 			const entries = new MapEntries(this.#values.rules, cursor.fail);
-			this.#readEntry(entries, isPair ? this.#readKey() : { value: item as YamlValue, text: undefined, isMerge: false, at });
+			this.#readEntry(
+				entries,
+				isPair ? this.#readKey() : { value: item as YamlValue, text: undefined, isMerge: false, at },
+			);
 			items.push(entries.finish());
 		}
 

@@ -83,7 +83,9 @@ class BlockReader {
 		if (isOutside || cursor.isDocumentEnd) return this.#values.scalar("", true, before, at);
 
 		if (isItem)
-			return isFresh ? this.#readList(before) : cursor.fail(at, "block sequence entries are not allowed in this context");
+			return isFresh
+				? this.#readList(before)
+				: cursor.fail(at, "block sequence entries are not allowed in this context");
 		if (isFresh && (cursor.isMark(char.question) || cursor.isMark(char.colon)))
 			return this.#readMap(column, undefined, before);
 
@@ -138,7 +140,13 @@ class BlockReader {
 		return this.#values.alias(readName(cursor), at);
 	}
 
-	#createKey(text: string | undefined, isPlain: boolean, own: Properties | undefined, value: YamlValue, at: number): Key {
+	#createKey(
+		text: string | undefined,
+		isPlain: boolean,
+		own: Properties | undefined,
+		value: YamlValue,
+		at: number,
+	): Key {
 		if (text === undefined) return { value, text, isMerge: false, at };
 		const isMerge = isPlain && text === mergeKey && own?.tag === undefined;
 		return { value: this.#values.scalar(text, isPlain, own, at), text, isMerge, at };
@@ -214,7 +222,8 @@ class BlockReader {
 			key = this.#createKey(readQuoted(cursor), false, own, null, at);
 		else if (code === char.openList || code === char.openMap || code === char.asterisk)
 			key = this.#createKey(undefined, false, own, this.#readAliasOrFlow(own), at);
-		else if (cursor.isMark(char.colon) || startsPlain(cursor)) key = this.#createKey(readLine(cursor), true, own, null, at);
+		else if (cursor.isMark(char.colon) || startsPlain(cursor))
+			key = this.#createKey(readLine(cursor), true, own, null, at);
 		else return this.#failHere();
 
 		cursor.skipBlanks();

@@ -72,7 +72,8 @@ export function createConsulBackend(client: Client, { isLasting } = { isLasting:
 				withOneRetry(async () => {
 					const { id } = toEntry;
 					if (drain !== undefined) {
-						const reason = drain === "ended" ? undefined : `${drainingReasonPrefix}${new Date(drain.untilMs).toISOString()}`;
+						const reason =
+							drain === "ended" ? undefined : `${drainingReasonPrefix}${new Date(drain.untilMs).toISOString()}`;
 						await client.agent.serviceMaintenance(id, drain !== "ended", reason === undefined ? {} : { reason });
 					}
 					if (health !== undefined) await client.agent.updateCheck(healthCheckId(id), health);

@@ -23,6 +23,7 @@ afterEach(async () => {
 async function keyValueStore(allowed: RegExp) {
 	const keys = new Map<string, string>();
 	const requests: string[] = [];
+
 	const server = createServer((request, response) => {
 		const chunks: Buffer[] = [];
 		request.on("data", (chunk: Buffer) => chunks.push(chunk));
@@ -31,6 +32,7 @@ async function keyValueStore(allowed: RegExp) {
 			const { pathname } = new URL(request.url ?? "/", "http://consul");
 			const key = decodeURIComponent(pathname.replace("/v1/kv/", ""));
 			requests.push(`${request.method} ${pathname.startsWith("/v1/kv/") ? "kv" : pathname}`);
+
 			if (pathname === "/v1/txn") {
 				for (const { KV } of JSON.parse(body) as Operation[]) {
 					if (KV.Verb === "set") keys.set(KV.Key, Buffer.from(KV.Value ?? "", "base64").toString("utf8"));
@@ -54,10 +56,12 @@ async function keyValueStore(allowed: RegExp) {
 			}
 		});
 	});
+
 	await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
 	servers.push(server);
 	const { port } = server.address() as AddressInfo;
 	const backend = openBackend(`consulkv://127.0.0.1:${port}/services`, {}, { ttlSeconds: 0, compat: false });
+
 	return { backend, keys, requests };
 }
 
@@ -72,13 +76,16 @@ test.each([
 		["services/api/host:web:80", "10.9.8.7:8001"],
 		["services/team/db/host:db:80", "10.9.8.7:8002"],
 	]);
+
 	const entries = await backend.list();
 	expect(entries.map(({ id, name }) => [id, name])).toEqual([
 		["host:web:80", "api"],
 		["host:db:80", "team/db"],
 	]);
+
 	for (const entry of entries.slice(0, 1)) await backend.deregister(entry);
 	expect([...keys.keys()]).toEqual(["services/team/db/host:db:80"]);
 	expect(requests).toEqual(expected);
+
 	backend.close();
 });

@@ -1,5 +1,5 @@
 import { errorCode } from "../../lib/errors.ts";
-import { type EtcdKeys, createEtcdV2Keys } from "./etcd-keys.ts";
+import { createEtcdV2Keys, type EtcdKeys } from "./etcd-keys.ts";
 import { createEtcdV3Keys } from "./etcd-v3-keys.ts";
 
 /**

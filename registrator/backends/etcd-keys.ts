@@ -66,7 +66,10 @@ export function createEtcdV2Keys(host: string): EtcdKeys {
 		async set(path, value, ttlSeconds) {
 			const form = new URLSearchParams({ value, ...(ttlSeconds > 0 ? { ttl: String(ttlSeconds) } : {}) });
 			const headers = { "content-type": "application/x-www-form-urlencoded" };
-			await checkStatus(client.request({ method: "PUT", path: keyUrlPath(path), headers, body: form.toString() }), false);
+			await checkStatus(
+				client.request({ method: "PUT", path: keyUrlPath(path), headers, body: form.toString() }),
+				false,
+			);
 		},
 		async remove(path) {
 			await checkStatus(client.request({ method: "DELETE", path: keyUrlPath(path) }), true);

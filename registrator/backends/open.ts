@@ -64,7 +64,8 @@ export function openBackend(uri: string, environment: Environment, options: Back
 		timeoutMs: responseMsMax,
 	};
 
-	const withHostOptions = (options: ClientOptions) => (host === "" ? fromEnvironment : { ...fromEnvironment, ...options });
+	const withHostOptions = (options: ClientOptions) =>
+		host === "" ? fromEnvironment : { ...fromEnvironment, ...options };
 	const connect = (given: ClientOptions) => createClient(compat ? given : withToolAccess(given, environment));
 	const consul = (given: ClientOptions) =>
 		createConsulBackend(connect(given), { isLasting: options.tool !== undefined });

@@ -57,7 +57,9 @@ export function createZooKeeperNodes(hosts: string): ZooKeeperNodes {
 	let closed = false;
 
 	const startSession = async () => {
-		const { default: zookeeper } = (await import("node-zookeeper-client")) as unknown as { readonly default: ZooKeeperLibrary };
+		const { default: zookeeper } = (await import("node-zookeeper-client")) as unknown as {
+			readonly default: ZooKeeperLibrary;
+		};
 		const client = zookeeper.createClient(address, { sessionTimeout: sessionMs });
 
 		// An expired session cannot be resumed. The next call starts a new one, and the next listing shows that all nodes
@@ -92,7 +94,8 @@ export function createZooKeeperNodes(hosts: string): ZooKeeperNodes {
 			session = undefined;
 			throw error;
 		});
-		if (!(await waitForConnection(client, zookeeper))) throw unreachableError(`failed to connect within ${connectMsMax / 1000} s`);
+		if (!(await waitForConnection(client, zookeeper)))
+			throw unreachableError(`failed to connect within ${connectMsMax / 1000} s`);
 
 		let timer: NodeJS.Timeout | undefined;
 		try {
@@ -129,17 +132,17 @@ export function createZooKeeperNodes(hosts: string): ZooKeeperNodes {
 	return {
 		address,
 		async make(path) {
-			const reply = await call<string>(
-				`creating ${path}`,
-				["NODE_EXISTS", "NO_NODE"],
-				(client, done, { CreateMode }) => client.create(path, CreateMode.PERSISTENT, done),
+			const reply = await call<string>(`creating ${path}`, ["NODE_EXISTS", "NO_NODE"], (client, done, { CreateMode }) =>
+				client.create(path, CreateMode.PERSISTENT, done),
 			);
 			return "result" in reply || reply.refusal === "NODE_EXISTS";
 		},
 		async hold(path, data) {
 			const bytes = Buffer.from(data);
-			const creation = await call<string>(`creating ${path}`, ["NODE_EXISTS", "NO_NODE"], (client, done, { CreateMode }) =>
-				client.create(path, bytes, CreateMode.EPHEMERAL, done),
+			const creation = await call<string>(
+				`creating ${path}`,
+				["NODE_EXISTS", "NO_NODE"],
+				(client, done, { CreateMode }) => client.create(path, bytes, CreateMode.EPHEMERAL, done),
 			);
 			if ("result" in creation || creation.refusal === "NO_NODE") return "result" in creation;
 

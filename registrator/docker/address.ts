@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { DiscoError } from "../../lib/errors.ts";
-import { readCurrentContext, type DockerContext, dockerConfigDir, type Files, readContext } from "./context.ts";
+import { type DockerContext, dockerConfigDir, type Files, readContext, readCurrentContext } from "./context.ts";
 
 /** The address of Docker's API. */
 export type DockerAddress =

@@ -50,7 +50,8 @@ function clientOptions(address: DockerAddress): Dockerode.DockerOptions {
 
 	const [ca, cert, key] = [readPem(certDir, "ca.pem"), readPem(certDir, "cert.pem"), readPem(certDir, "key.pem")];
 	const empty = [ca, cert].find(({ text }) => certificateBlocks(text).length === 0);
-	const problem = empty === undefined ? findKeyProblem(key, cert) : `${empty.path} contains no certificate; use a PEM file`;
+	const problem =
+		empty === undefined ? findKeyProblem(key, cert) : `${empty.path} contains no certificate; use a PEM file`;
 	if (problem !== undefined) throw new DiscoError("DOCKER_TLS_UNREADABLE", `DOCKER_CERT_PATH: ${problem}`);
 	return { ...target, ca: clientCaCerts([ca.text]), cert: cert.text, key: key.text };
 }

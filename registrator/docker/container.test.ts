@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { inspectResponse } from "../testing/containers.ts";
-import { parseContainer, signalNumber, parseTimestampMs } from "./container.ts";
+import { parseContainer, parseTimestampMs, signalNumber } from "./container.ts";
 
 test("reads an engine's response", () => {
 	const draft = {
@@ -45,7 +45,9 @@ test.each([
 });
 
 test("distinguishes times by microseconds", () => {
-	expect(parseTimestampMs("2026-11-21T14:00:00.000002Z")).toBeGreaterThan(parseTimestampMs("2026-11-21T14:00:00.000001Z"));
+	expect(parseTimestampMs("2026-11-21T14:00:00.000002Z")).toBeGreaterThan(
+		parseTimestampMs("2026-11-21T14:00:00.000001Z"),
+	);
 });
 
 test.each([

@@ -45,7 +45,8 @@ export function readContext(name: string, environment: Environment, files: Files
 	const contexts = join(dockerConfigDir(environment) ?? "", "contexts");
 	const id = createHash("sha256").update(name).digest("hex");
 	const path = join(contexts, "meta", id, "meta.json");
-	if (!files.exists(path)) throw invalidContextError(`Docker has no context "${name}"; run docker context ls to list the contexts`);
+	if (!files.exists(path))
+		throw invalidContextError(`Docker has no context "${name}"; run docker context ls to list the contexts`);
 
 	const { Endpoints: endpoints } = readJson(path, files) as {
 		readonly Endpoints?: { readonly docker?: { readonly Host?: unknown } };

@@ -52,6 +52,7 @@ async function setUp({ callMs = 5_000, tags = "", internal = false } = {}) {
 		waitsForDocker: false,
 		dry: false,
 	};
+
 	return { options, backend, lines };
 }
 
@@ -77,6 +78,7 @@ test("-internal reads addresses from the networks, and templates have the fields
 	);
 	const mapped = await Promise.all(inspects.map((inspect) => options.servicesOf(parseContainer(inspect), undefined)));
 	const services = mapped.flatMap((each) => each.services);
+
 	expect(services.map(({ name, address, port, tags }) => `${name} ${address}:${port} ${tags}`)).toEqual([
 		"api-53 172.17.0.2:53 172.17.0.2,172.17.0.1,sctp",
 		"api-53 172.17.0.2:53 172.17.0.2,172.17.0.1",
@@ -100,6 +102,7 @@ test("a damaged event does not end the stream", async () => {
 			stop.abort();
 		},
 	});
+
 	await followed;
 	expect(events).toMatchObject([{ kind: "start", containerName: "api" }]);
 });
@@ -135,10 +138,12 @@ describe("an engine that accepts connections and never responds", () => {
 		const stop = new AbortController();
 		const running = runSync(options, stop.signal);
 		const ready = async () => (await fetch(`${server.url}/ready`)).status;
+
 		await expect.poll(ready, { timeout: 20_000 }).toBe(200);
 		engine.hanging = true;
 		// Even the first request must fail, before any of the registrator's own calls has timed out.
 		expect(await ready()).toBe(503);
+
 		engine.hanging = false;
 		await expect.poll(ready, { timeout: 20_000 }).toBe(200);
 		stop.abort();

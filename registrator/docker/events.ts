@@ -56,7 +56,8 @@ export async function connectDocker(
 				});
 			return pendingPing;
 		},
-		list: ({ ended }) => call(async () => (await docker.listContainers({ all: ended, ...timeoutOptions() })).map(parseListing)),
+		list: ({ ended }) =>
+			call(async () => (await docker.listContainers({ all: ended, ...timeoutOptions() })).map(parseListing)),
 		inspect: (containerId) =>
 			call(async (): Promise<unknown> => {
 				try {

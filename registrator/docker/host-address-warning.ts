@@ -6,7 +6,11 @@ import { join } from "node:path";
  * Checks the address that the hostname resolves to. If it is probably not the host's real address, returns the reason
  * as a clause that can follow the address in a warning. `root` and `interfaces` are for tests.
  */
-export function findHostAddressWarning(address: string, root = "/", interfaces = networkInterfaces): string | undefined {
+export function findHostAddressWarning(
+	address: string,
+	root = "/",
+	interfaces = networkInterfaces,
+): string | undefined {
 	if (address === "") return "because the host's name does not resolve";
 
 	const isInContainer = [".dockerenv", "run/.containerenv"].some((path) => existsSync(join(root, path)));

@@ -19,7 +19,11 @@ export interface ThisHost {
 const commandMsMax = 2_000;
 
 /** Returns information about this machine. `compat` treats all platforms alike, as the original registrator does. */
-export async function detectThisHost(compat: boolean, platform = process.platform, run = runCommand): Promise<ThisHost> {
+export async function detectThisHost(
+	compat: boolean,
+	platform = process.platform,
+	run = runCommand,
+): Promise<ThisHost> {
 	if (platform !== "darwin" || compat) {
 		return { name: hostname(), address: await resolveHostAddress(hostname()), inVirtualMachine: false };
 	}

@@ -222,7 +222,9 @@ function ownAddress(container: Container, options: AddressOptions): string {
  */
 function mainNetwork(container: Container, { preferredNetwork = "" }: AddressOptions): string | undefined {
 	const mode = container.networkMode === "default" ? "bridge" : container.networkMode;
-	return [preferredNetwork, mode].find((each) => addressIn(container, each) !== undefined) ?? listNetworks(container)[0];
+	return (
+		[preferredNetwork, mode].find((each) => addressIn(container, each) !== undefined) ?? listNetworks(container)[0]
+	);
 }
 
 /** Returns the container's IPv4 address in a network, or else its IPv6 address. */

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { parseContainer } from "../docker/container.ts";
 import { inspectResponse } from "../testing/containers.ts";
 import { plainMapping } from "../testing/mapping.ts";
-import { type Balancer, listRunningBalancers, flagUnconnectedServices } from "./balancers.ts";
+import { type Balancer, flagUnconnectedServices, listRunningBalancers } from "./balancers.ts";
 import { servicesFromContainer } from "./services-from-container.ts";
 
 function mapped(balancers: readonly Balancer[], internal = true) {

@@ -69,6 +69,7 @@ describe("like the original registrator", () => {
 	test("a service has only one check, chosen in this order", () => {
 		const order: string[] = [];
 		const left: Record<string, string> = { ...all };
+
 		for (;;) {
 			const { check: found } = check(left, true);
 			if (found === undefined) break;
@@ -76,6 +77,7 @@ describe("like the original registrator", () => {
 			order.push(`${key}: ${Object.keys(found)[0]}`);
 			delete left[key];
 		}
+
 		expect(order).toEqual([
 			"http: HTTP",
 			"https: HTTP",

@@ -52,7 +52,10 @@ export function fitRoutesIntoMeta(routes: RouteMeta): RouteMeta {
 	if (problem === undefined) return routes;
 
 	const addresses = [...routes].filter(([key]) => isAddressKey(key) && validateMetaPair(key, "") === undefined);
-	return withProblem(new Map(addresses.slice(0, pairsMax / 2).map(([key, list]) => [key, truncateAddressList(list)])), problem);
+	return withProblem(
+		new Map(addresses.slice(0, pairsMax / 2).map(([key, list]) => [key, truncateAddressList(list)])),
+		problem,
+	);
 }
 
 /** Truncates a list of addresses to those that fit into one Meta value. */

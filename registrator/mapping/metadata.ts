@@ -152,7 +152,11 @@ export class ContainerMetadata {
 				winners.set(name, { setting, specificity });
 		}
 
-		const metadata = { values: new Map<string, string>(), portSpecificKeys: new Set<string>(), labelKeys: new Set<string>() };
+		const metadata = {
+			values: new Map<string, string>(),
+			portSpecificKeys: new Set<string>(),
+			labelKeys: new Set<string>(),
+		};
 		for (const [name, { setting, specificity }] of winners) {
 			metadata.values.set(name, this.spelling.portSets ? cleanValue(name, setting.value) : setting.value);
 			if (specificity > 0) metadata.portSpecificKeys.add(name);

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { parseOwnContainerName, nameFromImage, serviceId } from "./names.ts";
+import { nameFromImage, parseOwnContainerName, serviceId } from "./names.ts";
 
 test.each([
 	["redis", "redis"],

@@ -1,5 +1,5 @@
 import type { Container } from "../docker/container.ts";
-import { type Endpoint, resolveEndpoint, fallbackBridge, isLoopback, networkWarnings } from "./addresses.ts";
+import { type Endpoint, fallbackBridge, isLoopback, networkWarnings, resolveEndpoint } from "./addresses.ts";
 import { metadataValue } from "./metadata.ts";
 import type { MappingOptions } from "./options.ts";
 import { publishingProblem } from "./routes.ts";
@@ -60,7 +60,11 @@ function resolveAddress(
 ): ResolvedPort | Refusal {
 	const { port, metadata, network, routes, isRouted } = selected;
 	const preferredNetwork = isRouted ? (routes?.network ?? fallbackBridge(peer ?? container, baseOptions)) : undefined;
-	const options = { ...baseOptions, preferredNetwork, internal: baseOptions.internal || needsOwnAddress(selected, baseOptions) };
+	const options = {
+		...baseOptions,
+		preferredNetwork,
+		internal: baseOptions.internal || needsOwnAddress(selected, baseOptions),
+	};
 
 	const endpoint = resolveEndpoint(container, port, peer, network, options);
 	if (endpoint === undefined)
@@ -70,7 +74,9 @@ function resolveAddress(
 	if (!options.compat && highest > portMax) return { refusal: `port ${highest} is greater than ${portMax}` };
 
 	const requestedNetwork = metadataValue(metadata, "network");
-	const warnings = options.compat ? [] : networkWarnings(container, requestedNetwork, { ...baseOptions, preferredNetwork });
+	const warnings = options.compat
+		? []
+		: networkWarnings(container, requestedNetwork, { ...baseOptions, preferredNetwork });
 	const addressProblem = findAddressProblem(endpoint, selected, container, options);
 	return { ...selected, endpoint, addressProblem, warnings };
 }

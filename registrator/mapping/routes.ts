@@ -1,11 +1,11 @@
 import type { Container } from "../docker/container.ts";
 import { isLoopback } from "./addresses.ts";
 import {
+	findNearLabels,
 	type LabelDialect,
 	metaByPort,
 	type NearLabel,
 	type Neighbours,
-	findNearLabels,
 	type TraefikSettings,
 	type TranslatedCheck,
 	translateLabels,
@@ -24,7 +24,7 @@ import {
 	unquote,
 	withProblem,
 } from "./route-keys.ts";
-import { hasEmptyRoute, findRouteTypos } from "./route-typos.ts";
+import { findRouteTypos, hasEmptyRoute } from "./route-typos.ts";
 
 const emptyRouteWarning =
 	"ROUTE is empty, so the container has no route; does the Compose file use a variable that is not set?";
@@ -94,7 +94,8 @@ export function containerRoutes(
 		if (isEmpty) warnings.push(emptyRouteWarning);
 
 		const misspelt = nearMisses.find(({ addresses }) => addresses !== undefined);
-		const mistake = misspelt ?? (isEmpty && options.hasLink ? { problem: emptyRouteWarning, port: undefined } : undefined);
+		const mistake =
+			misspelt ?? (isEmpty && options.hasLink ? { problem: emptyRouteWarning, port: undefined } : undefined);
 		const ports = translated.size > 0 ? translated : mistake && problemWithoutAddress(container, mistake);
 		return { ports, name: undefined, replaces: () => false, warnings };
 	}

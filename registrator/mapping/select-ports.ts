@@ -106,7 +106,11 @@ function duplicatesOnlyPortName(
 	if (name === undefined || only?.protocol !== "tcp" || known.length > 1) return false;
 
 	const other = metadata.forPort(only.innerPort);
-	return !other.portSpecificKeys.has("name") && metadataValue(other, "name") === name && findOptOut(other, false) === undefined;
+	return (
+		!other.portSpecificKeys.has("name") &&
+		metadataValue(other, "name") === name &&
+		findOptOut(other, false) === undefined
+	);
 }
 
 /** Implements `SERVICE_REGISTER=ip`, which gives a container without a usable port a service with port 0. */

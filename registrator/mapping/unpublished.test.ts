@@ -57,6 +57,7 @@ test("a caller has its bridged addresses until it ends or a newer container has 
 		const container = containerOf({ labels, environment, addresses: { bridge: "172.17.0.2", lan: "192.168.1.9" } });
 		return (await callers.recording(source)({ ...container, id }, undefined)).services[0]?.meta["disco_project"];
 	};
+
 	const among = (...ids: string[]) => callers.among(ids.map((id) => ({ id, name: id, phase: "up" })));
 	expect([await inspect("old", { "com.docker.compose.project": "Shop" }), await inspect("new", {})]).toEqual([
 		"shop",

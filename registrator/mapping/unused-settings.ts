@@ -14,7 +14,8 @@ export function unusedSettings(metadata: ContainerMetadata, selection: PortSelec
 		if (setting.value === "" || isRouteKey(setting.key) || setting.key === "ignore") return [];
 
 		const applies = ({ port }: Candidate) => metadata.appliesTo(setting, port);
-		const problem = findPortProblem(setting, applies, selection) ?? findCheckProblem(setting, selection.usable.filter(applies));
+		const problem =
+			findPortProblem(setting, applies, selection) ?? findCheckProblem(setting, selection.usable.filter(applies));
 		return problem === undefined ? [] : [`${setting.variable} ${problem}`];
 	});
 }
@@ -32,8 +33,11 @@ function findPortProblem(
 		return `is ignored, because port ${ports} is not published; publish it, or use -internal or -network`;
 	}
 
-	const publishedThere = all.find(({ port }) => port.binding?.hostPort === Number(ports) && port.innerPort !== Number(ports));
-	if (publishedThere === undefined) return `is ignored, because the container has no such port; expose or publish ${ports}`;
+	const publishedThere = all.find(
+		({ port }) => port.binding?.hostPort === Number(ports) && port.innerPort !== Number(ports),
+	);
+	if (publishedThere === undefined)
+		return `is ignored, because the container has no such port; expose or publish ${ports}`;
 
 	const suggestion = variable.replace(`_${ports}_`, `_${publishedThere.port.innerPort}_`);
 	return `is ignored, because ${ports} is the host's port; use the container's port instead: ${suggestion}`;

@@ -4,7 +4,7 @@ import type { Docker } from "../docker/docker.ts";
 import type { ServiceSource } from "../mapping/service-source.ts";
 import { hostNetwork } from "./host-network.ts";
 import { OutageGuard } from "./outage-guard.ts";
-import { type LastContact, emptyLastContact, ReplacedSocket, type SelfRestart } from "./replaced-socket.ts";
+import { emptyLastContact, type LastContact, ReplacedSocket, type SelfRestart } from "./replaced-socket.ts";
 import { findSocketMount } from "./socket-mount.ts";
 
 interface ProtectionOptions {

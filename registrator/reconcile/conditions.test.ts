@@ -1,13 +1,15 @@
 import { describe, expect, test } from "vitest";
 import type { ServiceHealth } from "../mapping/health.ts";
-import { entryOf, createHostReconciler, registration } from "./testing/registrations.ts";
+import { createHostReconciler, entryOf, registration } from "./testing/registrations.ts";
 import type { ConditionChange, Outcome, Reconciler } from "./types.ts";
 
 const term = 15;
 const passing: ServiceHealth = { status: "passing", output: "healthy" };
 const critical: ServiceHealth = { status: "critical", output: "unhealthy" };
 
-/** Repeatedly plans and finishes all operations. Returns conditions unchanged, registrations as `+` and removals as `-`. */
+/**
+ * Repeatedly plans and finishes all operations. Returns conditions unchanged, registrations as `+` and removals as `-`.
+ */
 function settle(reconciler: Reconciler, outcome: Outcome = "done"): (ConditionChange | "+" | "-")[] {
 	const done: (ConditionChange | "+" | "-")[] = [];
 	for (let round = 0; round < 5; round++) {

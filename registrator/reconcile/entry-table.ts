@@ -81,7 +81,8 @@ export class EntryTable {
 				this.#known.set(key, { entry, epoch: known?.epoch ?? 0, generation: known?.generation ?? 0 });
 				const condition = this.#conditions.get(key) ?? noCondition;
 				if (draining !== undefined) this.#conditions.set(key, { ...condition, draining: draining.has(key) });
-			} else if (this.#options.ownContainerName(entry) !== undefined && this.#recordUnclaimed(entry)) contested.push(entry);
+			} else if (this.#options.ownContainerName(entry) !== undefined && this.#recordUnclaimed(entry))
+				contested.push(entry);
 		}
 		return contested;
 	}

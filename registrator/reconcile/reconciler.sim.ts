@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { fakeRandom } from "../../lib/env/testing/index.ts";
 import type { ServiceHealth } from "../mapping/health.ts";
-import { entryOf, createHostReconciler, registration } from "./testing/registrations.ts";
+import { createHostReconciler, entryOf, registration } from "./testing/registrations.ts";
 import type { Inspection, ListedContainer, Operation, RegistryEntry } from "./types.ts";
 
 /**
@@ -105,6 +105,7 @@ function simulate(seed: number) {
 		const busy = waiting.has(containerId);
 		waiting.set(containerId, busy ? inspection : undefined);
 		if (busy) return;
+
 		at(late(), () => {
 			const container = docker.get(containerId);
 			const response =
@@ -117,6 +118,7 @@ function simulate(seed: number) {
 						}
 					: undefined;
 			const lost = faults && chance(0.05);
+
 			at(late(), () => {
 				const next = waiting.get(containerId);
 				waiting.delete(containerId);
@@ -186,6 +188,7 @@ function simulate(seed: number) {
 			registry.set(entry.key, entry);
 			return;
 		}
+
 		if (operation.kind === "condition") {
 			const known = conditions.get(entry.key);
 			const { drain, health } = operation.change;
@@ -194,6 +197,7 @@ function simulate(seed: number) {
 			if (health !== undefined) known.health = health.status;
 			return;
 		}
+
 		registry.delete(entry.key);
 		conditions.delete(entry.key);
 	};
@@ -202,6 +206,7 @@ function simulate(seed: number) {
 		const all = [...docker.values()];
 		const container = all[below(all.length)];
 		const dice = random();
+
 		if (container === undefined || (dice < 0.1 && all.length < 30)) {
 			const id = `c${++made}`;
 			// New containers can reuse the names of earlier ones, as with `docker compose up`.

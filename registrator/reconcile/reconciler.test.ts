@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { entryOf, createHostReconciler, registration } from "./testing/registrations.ts";
+import { createHostReconciler, entryOf, registration } from "./testing/registrations.ts";
 import type { Operation, Reconciler } from "./types.ts";
 
 /** Returns `+id@port` for a registration and `-id` for a removal. */

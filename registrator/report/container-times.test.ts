@@ -5,11 +5,13 @@ import { ContainerTimes } from "./container-times.ts";
 it("measures from the event until the service is written, and forgets the event then", () => {
 	const clock = new FakeClock();
 	const times = new ContainerTimes(clock);
+
 	const write = (isRemoval = false) => {
 		const written = times.writing({ id: "h:web:80", name: "web" }, isRemoval);
 		clock.advance(4);
 		written();
 	};
+
 	times.event("c1");
 	clock.advance(10);
 	times.inspected("c1", ["h:web:80"]);
@@ -18,6 +20,7 @@ it("measures from the event until the service is written, and forgets the event 
 	times.event("c1");
 	clock.advance(1);
 	write(true);
+
 	expect(
 		times.log.changes.map(({ Steps }) => Steps.map(({ Name, StartUs, EndUs }) => [Name, EndUs - StartUs])),
 	).toEqual([
@@ -31,6 +34,7 @@ it("measures from the event until the service is written, and forgets the event 
 			["register", 4_000],
 		],
 	]);
+
 	for (let count = 0; count < 200; count++) write();
 	expect(times.log.changes).toHaveLength(100);
 });
@@ -45,6 +49,7 @@ it("does not name an event as the cause of a much later write, unless writes fai
 	write();
 	clock.advance(60_000);
 	write()();
+
 	expect(stepsOf()).toEqual(["event", "register"]);
 	times.event("c1");
 	clock.advance(60_000);

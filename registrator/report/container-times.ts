@@ -41,7 +41,8 @@ export class ContainerTimes {
 	event(containerId: string): void {
 		const nowMs = this.#clock.monotonicMs();
 		this.#events.set(containerId, nowMs);
-		for (const [service, container] of this.#containers) if (container === containerId) this.#recordCause(service, nowMs);
+		for (const [service, container] of this.#containers)
+			if (container === containerId) this.#recordCause(service, nowMs);
 	}
 
 	/** Records the services of a container once it has been inspected. */

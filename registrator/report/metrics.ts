@@ -21,7 +21,10 @@ const gauges = {
 export const registratorMetrics: MetricTable = {
 	...gauges,
 	...Object.fromEntries(
-		Object.entries(countDescriptions).map(([name, help]) => [counterMetricName(name), { type: "counter", help: `${help}.` }]),
+		Object.entries(countDescriptions).map(([name, help]) => [
+			counterMetricName(name),
+			{ type: "counter", help: `${help}.` },
+		]),
 	),
 };
 
@@ -36,7 +39,8 @@ export function registratorFamilies(
 	counts: Readonly<Record<CountName, number>>,
 ): readonly MetricFamily[] {
 	const allSources = (predicate: (status: SyncStatus) => boolean) => Number(statuses.every(predicate));
-	const countServices = (isCounted: (state: string) => boolean) => services.filter(({ state }) => isCounted(state)).length;
+	const countServices = (isCounted: (state: string) => boolean) =>
+		services.filter(({ state }) => isCounted(state)).length;
 	const counters = Object.entries(counts).map(([name, value]) => [counterMetricName(name), value] as const);
 
 	return [

@@ -18,17 +18,20 @@ async function setUp() {
 	const source = { answers: async () => true };
 	const inspection = reconciler.started("c1", "a", 1);
 	reconciler.inspected(inspection, { name: "a", startedAtMs: 1, services: [registration("a", 8001)] });
+
 	const server = await startStatusServer("127.0.0.1:0", {
 		logger: silentLogger,
 		version: "0",
 		registry: "the fake registry",
 		sources: [{ ...source, owner: "host", address: "unix:///run/docker.sock", status, overview: reconciler.overview }],
 	});
+
 	servers.push(server);
 	const get = async (path: string, method = "GET") => {
 		const response = await fetch(`${server.url}${path}`, { method });
 		return { status: response.status, text: await response.text() };
 	};
+
 	return { status, reconciler, source, get, server };
 }
 

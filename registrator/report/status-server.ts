@@ -59,7 +59,11 @@ async function renderPage(path: string, options: StatusServerOptions): Promise<P
 			return reasons.length === 0 ? plainPage(200, "ready\n") : plainPage(503, `${reasons.join("\n")}\n`);
 		}
 		case "/state":
-			return { status: 200, type: "application/json", body: `${JSON.stringify(describeState(options), undefined, 2)}\n` };
+			return {
+				status: 200,
+				type: "application/json",
+				body: `${JSON.stringify(describeState(options), undefined, 2)}\n`,
+			};
 		default:
 			return plainPage(404, "not found; use /health, /ready, /metrics or /state\n");
 	}

@@ -3,7 +3,7 @@ import { plainYaml, readYamlDocuments } from "../../lib/yaml/index.ts";
 import { withTagsInKeys } from "./compose/merge-tags.ts";
 import { readProject } from "./compose/project.ts";
 import { brokenDeclaration, type Declaration, parseDeclaration } from "./declaration.ts";
-import { ignoreMissingFile, readText, fileVersion } from "./read-file.ts";
+import { fileVersion, ignoreMissingFile, readText } from "./read-file.ts";
 
 /** The files of a Compose project, and the environment variables to interpolate into them. */
 export interface ComposeRequest {

@@ -2,7 +2,7 @@ import { DiscoError, errorCode } from "../../lib/errors.ts";
 import { runOneShotThread } from "../../lib/node/one-shot-thread.ts";
 import type { ComposeOutcome, ComposeRequest, SerializedError } from "./compose-outcome.ts";
 import type { Declaration } from "./declaration.ts";
-import { readText, fileVersion } from "./read-file.ts";
+import { fileVersion, readText } from "./read-file.ts";
 
 /** Maximum memory for parsing a project. */
 const heapMiB = 512;

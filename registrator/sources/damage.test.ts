@@ -10,7 +10,7 @@ import { runOnce } from "../sync/once.ts";
 import { runSync, type SyncOptions } from "../sync/sync.ts";
 import { fakeBackend } from "../testing/fake-backend.ts";
 import { plainMapping } from "../testing/mapping.ts";
-import { parseSource, polledSource, createSourceReader } from "./index.ts";
+import { createSourceReader, parseSource, polledSource } from "./index.ts";
 
 // A source that fails or returns invalid data never causes a deregistration, and a damaged part affects only its own
 // service.
@@ -46,6 +46,7 @@ function optionsFor(text: string, reconcileMs = 10_000) {
 		waitsForDocker: false,
 		dry: false,
 	};
+
 	return { options, backend, lines, ids: () => [...backend.entries.keys()].sort() };
 }
 
@@ -146,17 +147,21 @@ test("a running registrator logs a typing error once, changes nothing, and uses 
 	const stop = new AbortController();
 	const running = runSync(options, stop.signal);
 	await expect.poll(ids, { timeout: 20_000 }).toEqual(["host:shop-a-1:1", "host:shop-b-1:2"]);
+
 	await put("c.yaml", compose(both).replace("services", "service"));
 	const problems = () => lines.filter((line) => line.includes('did you mean "services"?'));
 	await expect.poll(problems, { timeout: 20_000 }).not.toEqual([]);
+
 	await put("c.yaml", compose({ a: service(1), b: { ...service(3), image: `$${"{NONE:?reason}"}` } }));
 	const reasons = () => lines.filter((line) => line.includes("the required variable NONE is not set: reason"));
 	await expect.poll(reasons, { timeout: 20_000 }).not.toEqual([]);
 	expect(ids()).toEqual(["host:shop-a-1:1", "host:shop-b-1:2"]);
+
 	await put("c.yaml", compose({ b: service(3) }));
 	await expect.poll(ids, { timeout: 20_000 }).toEqual(["host:shop-b-1:3"]);
 	expect(problems().length).toBeLessThan(4);
 	expect(reasons()).toHaveLength(1);
+
 	stop.abort();
 	await running;
 });

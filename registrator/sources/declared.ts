@@ -27,7 +27,9 @@ export function toInspectResponse(name: string, declared: unknown, where: string
 	const published = expectList(service["ports"], `${where}: ports`).flatMap((port) =>
 		publishedPorts(port, `${where}: ports`),
 	);
-	const exposed = expectList(service["expose"], `${where}: expose`).flatMap((port) => exposedPorts(port, `${where}: expose`));
+	const exposed = expectList(service["expose"], `${where}: expose`).flatMap((port) =>
+		exposedPorts(port, `${where}: expose`),
+	);
 	const mode = expectText(service["network_mode"], `${where}: network_mode`) || networks[0]?.[0] || "default";
 	// Engines also list ports without a binding if the container has its own network.
 	const unbound = mode === "host" || mode === "none" ? [] : exposed;
@@ -62,7 +64,10 @@ export function toInspectResponse(name: string, declared: unknown, where: string
 					const address = settings === null ? {} : expectObject(settings, at, "must be an object or empty");
 					return [
 						network,
-						{ IPAddress: expectText(address["ipv4_address"], at), GlobalIPv6Address: expectText(address["ipv6_address"], at) },
+						{
+							IPAddress: expectText(address["ipv4_address"], at),
+							GlobalIPv6Address: expectText(address["ipv6_address"], at),
+						},
 					];
 				}),
 			),
@@ -116,7 +121,9 @@ function expectList(value: unknown, where: string): readonly unknown[] {
 
 function optionalObject(service: Fields, name: string, where: string): Fields {
 	const value = service[name];
-	return value === undefined || value === null ? {} : expectObject(value, `${where}: ${name}`, "must be a map or a list");
+	return value === undefined || value === null
+		? {}
+		: expectObject(value, `${where}: ${name}`, "must be a map or a list");
 }
 
 /** Returns `value` as an object. Error: `SOURCE_INVALID`. */

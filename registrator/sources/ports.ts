@@ -36,7 +36,13 @@ export function publishedPorts(port: unknown, where: string): DeclaredPort[] {
 	}
 
 	const [, hostIp = "", host = "", inner, protocol = "tcp"] = match;
-	return pairPorts(parseRange(inner, where), host, parseProtocol(protocol, where), hostIp.replace(/^\[|\]$/g, ""), where);
+	return pairPorts(
+		parseRange(inner, where),
+		host,
+		parseProtocol(protocol, where),
+		hostIp.replace(/^\[|\]$/g, ""),
+		where,
+	);
 }
 
 /** Parses an element of `expose`: `80`, `53/udp` or `8000-8005`. Error: `SOURCE_INVALID`. */

@@ -28,7 +28,10 @@ const commandMsMax = 10_000;
 const outputBytesMax = 4 * 1024 * 1024;
 
 /** Creates the reader for a source other than Docker. */
-export function createSourceReader(source: Exclude<SourceOption, { readonly kind: "docker" }>, environment: Environment): Reader {
+export function createSourceReader(
+	source: Exclude<SourceOption, { readonly kind: "docker" }>,
+	environment: Environment,
+): Reader {
 	switch (source.kind) {
 		case "compose":
 			return composeReader(() => composePaths(source.path), environment);
@@ -92,7 +95,10 @@ async function readCommand(command: string): Promise<Declaration[]> {
 async function readSystemd(pattern: string, environment: Environment): Promise<Declaration[]> {
 	const where = "-source systemd";
 	const args = ["show", `--property=${unitProperties.join(",")}`, "--", pattern];
-	return parseSystemdDeclarations(await captureOutput("systemctl", args, where, { ...environment, SYSTEMD_COLORS: "0" }), where);
+	return parseSystemdDeclarations(
+		await captureOutput("systemctl", args, where, { ...environment, SYSTEMD_COLORS: "0" }),
+		where,
+	);
 }
 
 /** Messages for programs that a source needs but that are not installed. */

@@ -8,7 +8,7 @@ import type { DockerEvent } from "../docker/docker.ts";
 import { servicesFromContainer } from "../mapping/services-from-container.ts";
 import { type ContainerDraft, inspectResponse } from "../testing/containers.ts";
 import { plainMapping } from "../testing/mapping.ts";
-import { type Declaration, parseSource, polledSource, createSourceReader, type SourceOption } from "./index.ts";
+import { createSourceReader, type Declaration, parseSource, polledSource, type SourceOption } from "./index.ts";
 import { parseSystemdDeclarations } from "./systemd.ts";
 
 // Runs the same tests for every source: with Docker's response for a container, and with the same container declared in
@@ -240,6 +240,7 @@ services:
   both: { image: x, scale: 1, deploy: { replicas: 0 }, ports: ["83:80"] }
 `,
 	);
+
 	const found = services(await read(parseSource(`compose=${path}`)), false);
 	expect(found.map(({ id, name }) => `${id} ${name}`)).toEqual([
 		"host:shop-web-1:80 shop-web",
@@ -299,6 +300,7 @@ test("new and changed services start, missing ones end, and a failed read ends t
 	const clock = new FakeClock();
 	const declared = (id: string, inspect = {}): Declaration => ({ id, name: id, inspect });
 	let now: readonly Declaration[] | Error = [declared("a")];
+
 	const source = polledSource(
 		"test",
 		async () => {
@@ -307,6 +309,7 @@ test("new and changed services start, missing ones end, and a failed read ends t
 		},
 		clock,
 	);
+
 	const events: string[] = [];
 	const onEvent = ({ kind, containerId }: DockerEvent) => void events.push(`${kind} ${containerId}`);
 	const { signal } = new AbortController();
@@ -316,6 +319,7 @@ test("new and changed services start, missing ones end, and a failed read ends t
 	await clock.advanceAsync(2_000);
 	now = [declared("b")];
 	await clock.advanceAsync(2_000);
+
 	expect(events).toEqual(["open", "start a", "start b", "die a"]);
 	now = new Error("half written");
 	await clock.advanceAsync(2_000);
@@ -331,6 +335,7 @@ test("the published examples", async () => {
 		}));
 	const shop = { team: "shop" };
 	const http = { HTTP: "http://192.0.2.1:5000/health", Interval: "2s" };
+
 	expect(await registered("compose=examples/registrator/compose.yaml")).toEqual([
 		{ line: "host:shop-api-1:5000 api 5000 [v1 public] 10000", meta: shop, check: http },
 		{ line: "host:shop-api-1:9090 api-metrics 9090 [] 10000", meta: shop, check: undefined },

@@ -116,7 +116,8 @@ export class JoinedNetworks {
 			try {
 				const balancer = parseContainer(await this.#docker.inspect(this.#balancerId));
 				for (const network of wanted) {
-					if (!(network in balancer.addresses)) await this.#join(network).catch((error) => recordFailure(network, error));
+					if (!(network in balancer.addresses))
+						await this.#join(network).catch((error) => recordFailure(network, error));
 				}
 				await this.#leaveOthers(balancer, wanted);
 			} catch (error) {

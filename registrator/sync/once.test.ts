@@ -33,15 +33,18 @@ function setUp() {
 		waitsForDocker: false,
 		dry: false,
 	};
+
 	// The simulated backend's fingerprint is the port, so `same` needs no change.
 	docker.start("same", { hostPort: 8001 });
 	docker.start("moved", { hostPort: 8002 });
 	docker.start("new", { hostPort: 8003 });
 	docker.start("ended");
 	docker.die("ended");
+
 	for (const [name, port] of Object.entries({ same: 8001, moved: 9, left: 9 })) {
 		backend.entries.set(`host:${name}:80`, entryOf(registration(name, port)));
 	}
+
 	backend.entries.set("plain-id", entryOf(registration("x", 1, "plain-id")));
 	const entries = () => [...backend.entries.values()].map(({ id, fingerprint }) => `${id}@${fingerprint}`).sort();
 	return { docker, backend, options, entries };

@@ -85,7 +85,9 @@ export function createRegistryWriter(options: RegistryWriterOptions): RegistryWr
 		const { id, name } = operation.entry;
 		const message = `${dry ? "would be " : ""}${successMessages[operation.kind]}`;
 		const isRepeated = operation.kind !== "deregister" && operation.again;
-		const recordWriteTime = isRepeated ? undefined : options.times?.writing(operation.entry, operation.kind === "deregister");
+		const recordWriteTime = isRepeated
+			? undefined
+			: options.times?.writing(operation.entry, operation.kind === "deregister");
 
 		try {
 			if (operation.kind === "register") await backend.register(operation.service);

@@ -24,6 +24,7 @@ function setUp(options: Partial<SyncOptions> = {}) {
 	const clock = (options.clock as FakeClock | undefined) ?? new FakeClock();
 	const end = new AbortController();
 	ending.push(end);
+
 	const run = () =>
 		runSync(
 			{
@@ -46,8 +47,10 @@ function setUp(options: Partial<SyncOptions> = {}) {
 			},
 			end.signal,
 		);
+
 	/** The code of the error that stopped the sync, `running` while it runs, or `ended` after an abort. */
 	const state = { is: "running" };
+
 	const start = async () => {
 		run().then(
 			() => {
@@ -59,6 +62,7 @@ function setUp(options: Partial<SyncOptions> = {}) {
 		);
 		await clock.advanceAsync(0);
 	};
+
 	const entries = () => [...backend.entries.values()].map(({ id, fingerprint }) => `${id}@${fingerprint}`).sort();
 	return { docker, backend, clock, end, state, start, entries };
 }
@@ -307,6 +311,7 @@ describe("draining and health", () => {
 		await clock.advanceAsync(10_000);
 		docker.start("plain");
 		await clock.advanceAsync(0);
+
 		expect(backend.writes).toEqual([
 			"+host:a:80@8000",
 			"host:a:80 critical",
@@ -405,23 +410,29 @@ test("if a document for -tags cannot be fetched, known tags stay and missing one
 		if (document === undefined) throw new DiscoError("TAGS_DOCUMENT_FAILED", "no answer");
 		return Buffer.from(document);
 	};
+
 	const source = createServiceSource(tagsTemplate('{{jsonParse (httpGet "http://x") "tag"}}', get), mapping);
 	const tags: (readonly string[])[] = [];
+
 	const servicesOf: SyncOptions["servicesOf"] = async (container, peer) => {
 		const result = await source(container, peer);
 		tags.push(result.services.flatMap((service) => service.tags));
 		return result;
 	};
+
 	const { docker, clock, start } = setUp({ servicesOf });
 	docker.start("a");
 	await start();
 	expect(tags).toEqual([[]]);
+
 	document = "<html>";
 	await clock.advanceAsync(10_000);
 	expect(tags.at(-1)).toEqual([]);
+
 	document = '{"tag": "blue"}';
 	await clock.advanceAsync(10_000);
 	expect(tags.at(-1)).toEqual(["blue"]);
+
 	document = undefined;
 	docker.health("a", "healthy");
 	await clock.advanceAsync(10_000);
@@ -433,6 +444,7 @@ test("reports containers before the registry is ready, and registers them afterw
 	const registryReady = new Promise<void>((resolve) => {
 		ready = resolve;
 	});
+
 	let ports: number[] = [];
 	const { docker, clock, start, entries } = setUp({
 		embedding: {
@@ -442,10 +454,12 @@ test("reports containers before the registry is ready, and registers them afterw
 			},
 		},
 	});
+
 	docker.start("a", { hostPort: 8001 });
 	await start();
 	await clock.advanceAsync(30_000);
 	expect([ports, entries()]).toEqual([[8001], []]);
+
 	ready();
 	await clock.advanceAsync(0);
 	expect(entries()).toEqual(["host:a:80@8001"]);
@@ -454,9 +468,11 @@ test("reports containers before the registry is ready, and registers them afterw
 test("announces that Docker is missing, also at the start, and that the registry refuses a service", async () => {
 	const status = createStatus();
 	let overview: () => Overview | undefined = () => undefined;
+
 	const onRunning = (read: () => Overview) => {
 		overview = read;
 	};
+
 	const { docker, backend, clock, start, entries } = setUp({ status, onRunning, waitsForDocker: true });
 	const after = async (change: () => void) => {
 		change();
@@ -464,6 +480,7 @@ test("announces that Docker is missing, also at the start, and that the registry
 		const { Ready, Problems = [] } = announcedState([{ status, overview }]);
 		return [Ready, ...Problems.map(({ Code, Text }) => `${Code}: ${Text}`)];
 	};
+
 	docker.start("a");
 	docker.failing = "everything";
 	backend.mode = "refusing";

@@ -269,7 +269,8 @@ export async function reachRegistry(
 			return;
 		} catch (error) {
 			// With unlimited attempts, permanent errors (such as a wrong certificate) are not retried.
-			const shouldRetry = retry.attempts < 0 ? error instanceof DiscoError && error.retryable : attempt < retry.attempts;
+			const shouldRetry =
+				retry.attempts < 0 ? error instanceof DiscoError && error.retryable : attempt < retry.attempts;
 			if (!shouldRetry) throw error;
 			news.say("", [{ level: "warn", text: `${errorMessage(error)}; retrying every ${retry.intervalMs} ms` }]);
 			await pause(retry.intervalMs, clock, signal);

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Installs the released Debian package in a clean Debian with systemd, upgrades it to the package of dist/, and removes it
-# (debian-test.sh). Needs root, and the clean Debian and the released package that `npm run tools` creates.
+# Installs the released Debian package in a clean Debian with systemd, upgrades it to the package of dist/, and removes
+# it (debian-test.sh). Needs root, and the clean Debian and the released package that `npm run tools` creates.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 tools=${DISCO_TOOLS:-$HOME/.cache/disco-tools}

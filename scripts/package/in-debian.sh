@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Runs a script in a clean Debian with its own systemd and without a network: in-debian.sh ROOT SCRIPT
 #
-# ROOT is a folder that debootstrap created with the package systemd. It does not change, because the script uses an overlay in
-# memory. All processes that the script starts end with it. The exit code is that of the script. Needs root.
+# ROOT is a folder that debootstrap created with the package systemd. It does not change, because the script uses an
+# overlay in memory. All processes that the script starts end with it. The exit code is that of the script. Needs root.
 set -euo pipefail
 if [ "${1:-}" != --inside ]; then
 	status=$(mktemp)

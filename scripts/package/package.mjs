@@ -1,6 +1,6 @@
-// Makes packages for Linux that need no Node: `npm run package [-- x64|arm64 ...]` writes packages/disco_VERSION_ARCH.deb and
-// packages/disco-VERSION-linux-ARCH.tar.gz, and prints their sizes. Node's program comes from the npm registry.
-// `.deb` files need Debian's dpkg-deb; without it, only the archives are made.
+// Makes packages for Linux that need no Node: `npm run package [-- x64|arm64 ...]` writes
+// packages/disco_VERSION_ARCH.deb and packages/disco-VERSION-linux-ARCH.tar.gz, and prints their sizes. Node's program
+// comes from the npm registry. `.deb` files need Debian's dpkg-deb; without it, only the archives are made.
 import { execFileSync, spawnSync } from "node:child_process";
 import {
 	chmodSync,
@@ -22,7 +22,10 @@ import { fetchNode } from "./shipped-node.mjs";
 const architectures = { x64: "amd64", arm64: "arm64" };
 const programs = ["disco", "disco-registrator", "disco-template", "disco-env"];
 
-/** Compressing the packages takes a minute. With this variable, which tests set, only the Debian package is made, and not compressed. */
+/**
+ * Compressing the packages takes a minute. With this variable, which tests set, only the Debian package is made, and
+ * not compressed.
+ */
 const isQuick = process.env.DISCO_PACKAGE_COMPRESSION === "none";
 
 const here = dirname(fileURLToPath(import.meta.url));
@@ -70,9 +73,11 @@ function storeCompiled(library, architecture) {
 function fillLibrary(library, runtime, architecture) {
 	mkdirSync(join(library, "dist"), { recursive: true });
 	const isPart = (file) => programs.some((program) => file === `${program}.js` || file.startsWith(`${program}.`));
+
 	for (const file of readdirSync(join(root, "dist")).filter(isPart)) {
 		cpSync(join(root, "dist", file), join(library, "dist", file));
 	}
+
 	cpSync(join(root, "dist/ui"), join(library, "dist/ui"), { recursive: true });
 	cpSync(join(runtime, "bin/node"), join(library, "node"));
 	chmodSync(join(library, "node"), 0o755);
@@ -96,7 +101,10 @@ function writeLaunchers(folder, library) {
 	}
 }
 
-/** Writes the completion scripts below `share`. Debian's zsh looks in another folder for those of packages than for local ones. */
+/**
+ * Writes the completion scripts below `share`. Debian's zsh looks in another folder for those of packages than for
+ * local ones.
+ */
 function writeCompletions(share, zshFolder) {
 	const files = {
 		bash: "bash-completion/completions/disco",
@@ -134,43 +142,53 @@ function makeDeb(architecture, runtime) {
 		cpSync(join(here, "files", from), join(folder, to));
 		chmodSync(join(folder, to), mode);
 	};
+
 	fillLibrary(join(folder, "usr/lib/disco"), runtime, architecture);
 	writeLaunchers(join(folder, "usr/bin"), "/usr/lib/disco");
 	writeCompletions(join(folder, "usr/share"), "vendor-completions");
 	for (const unit of ["disco", "disco-registrator", "disco-template"])
 		put(`${unit}.service`, `lib/systemd/system/${unit}.service`);
 	put("agent.hcl", "etc/disco/agent.d/agent.hcl");
-	// Files of their own, because dpkg stops an upgrade with a question if both the user and the package have changed agent.hcl.
+
+	// Files of their own, because dpkg stops an upgrade with a question if both the user and the package have changed
+	// agent.hcl.
 	const addedSettings = ["00-backup.hcl", "00-ui.hcl"];
 	for (const name of addedSettings) put(name, `etc/disco/agent.d/${name}`);
 	mkdirSync(join(folder, "etc/disco/template.d"));
 	put("default", "etc/default/disco", 0o600);
+
 	const documents = join(folder, "usr/share/doc/disco");
 	mkdirSync(documents, { recursive: true });
 	for (const file of ["README.md", "CHANGELOG.md", "docs"])
 		cpSync(join(root, file), join(documents, file), { recursive: true });
-	// The files in /etc name these former pages. They must not change, because dpkg would then stop the upgrade to ask about edited ones.
+
+	// The files in /etc name these former pages. They must not change, because dpkg would then stop the upgrade to ask
+	// about edited ones.
 	for (const [former, page] of Object.entries({
 		cluster: "cluster",
 		"secure-a-cluster": "secure-a-cluster",
 		operations: "backup",
 	}))
 		symlinkSync(`operate/${page}.md`, join(documents, `docs/${former}.md`));
+
 	writeFileSync(
 		join(documents, "copyright"),
 		`disco: ${license}, see /usr/lib/disco/LICENSE\nNode.js: see /usr/lib/disco/LICENSE.node\n`,
 	);
 	for (const script of ["preinst", "postinst", "prerm", "postrm"]) put(script, `DEBIAN/${script}`, 0o755);
+
 	const settings = [
 		...[...addedSettings, "agent.hcl"].map((name) => `/etc/disco/agent.d/${name}`),
 		"/etc/default/disco",
 	];
 	writeFileSync(join(folder, "DEBIAN/conffiles"), `${settings.join("\n")}\n`);
 	writeFileSync(join(folder, "DEBIAN/control"), control(architecture, folder));
+
 	const file = join(output, `disco_${version}_${architectures[architecture]}.deb`);
 	execFileSync("dpkg-deb", ["--root-owner-group", isQuick ? "-Znone" : "-Zxz", "--build", folder, file], {
 		stdio: ["ignore", "ignore", "inherit"],
 	});
+
 	return file;
 }
 
@@ -190,5 +208,6 @@ function control(architecture, folder) {
 		Description: description.replace(/: .*/, ""),
 	};
 	const lines = Object.entries(fields).map(([name, value]) => `${name}: ${value}`);
+
 	return `${lines.join("\n")}\n ${description.replace(/^[^:]*: /, "")}\n`;
 }

@@ -8,7 +8,10 @@ import { fileURLToPath } from "node:url";
 /** A long-term-support version. The Dockerfile names the same major version. */
 const version = "24.23.0";
 
-/** SHA-256 of `bin/node`. The npm package `node-linux-ARCH` is not from Node's makers, so its content is checked (CONTRIBUTING.md). */
+/**
+ * SHA-256 of `bin/node`. The npm package `node-linux-ARCH` is not from Node's makers, so its content is checked
+ * (CONTRIBUTING.md).
+ */
 const checksums = {
 	x64: "20cde0b1c49e2e26eb1807a4db216f18b015dd4c94e7a04fcab6b1bbaed35ec7",
 	arm64: "ebaf02f4cae1bc12b64920702fb2eb6691d96345438f4732505d6c0105c52580",
@@ -26,9 +29,11 @@ export function fetchNode(architecture, folder) {
 	});
 	execFileSync("tar", ["-xzf", packed, "-C", folder, "--strip-components=1", "package/bin/node", "package/LICENSE"]);
 	rmSync(packed);
+
 	const checksum = createHash("sha256").update(readFileSync(program)).digest("hex");
 	if (checksum === checksums[architecture]) return;
 	rmSync(program);
+
 	throw new Error(
 		`the program in ${name}@${version} has the checksum ${checksum} instead of ${checksums[architecture]}`,
 	);

@@ -38,6 +38,7 @@ export async function runLane(plan: LanePlan): Promise<LaneRun> {
 		? run(vitest, log, environment)
 		: runInEngine(lane.engine, vitest, log, environment));
 	const lines = existsSync(resultsFile) ? readFileSync(resultsFile, "utf8").trim().split("\n") : [];
+
 	return { files, exitCode, results: lines.map((line) => JSON.parse(line) as FileResult) };
 }
 
@@ -53,6 +54,7 @@ async function runInEngine(
 		images === "images"
 			? [["scripts/docker-images.sh"], ["scripts/image.sh", ...buildOptions]]
 			: [["scripts/docker-images.sh", "--run-only"]];
+
 	try {
 		for (const script of scripts) {
 			const exitCode = await run([...engine.inside, "bash", ...script], log, variables);

@@ -1,5 +1,5 @@
-// Runs a suite of test/suites.json: main.ts SUITE [PART...]. With parts, it runs only the files whose paths contain one of them, and no lint.
-// The last line is `N passed, N failed`.
+// Runs a suite of test/suites.json: main.ts SUITE [PART...]. With parts, it runs only the files whose paths contain one
+// of them, and no lint. The last line is `N passed, N failed`.
 import { existsSync, mkdtempSync, readFileSync } from "node:fs";
 import { cpus, tmpdir } from "node:os";
 import { isAbsolute, join } from "node:path";
@@ -86,6 +86,7 @@ function checkNeeds(lanes: readonly Lane[]): boolean {
 	const failures = [...new Set(needs)]
 		.filter((need) => !isAvailable(need))
 		.map((need) => (need === "root" ? "this suite needs root" : `${need} is missing; install it with npm run tools`));
+
 	verdicts.push({ passed: 0, failures, skipped: [] });
 	return failures.length === 0;
 }
@@ -121,6 +122,7 @@ async function runStage(lanes: readonly Lane[]): Promise<void> {
 			logs,
 		}),
 	);
+
 	const runs = plans
 		.filter(({ files }) => files.length > 0)
 		.map(async (plan) => {
@@ -129,6 +131,7 @@ async function runStage(lanes: readonly Lane[]): Promise<void> {
 			results.push(...outcome.results);
 			report(plan.lane.name, judge(outcome, maySkip), time(), () => failuresIn(logOf(plan)));
 		});
+
 	// Let all lanes end, also if one cannot start, so that each stops its Docker engine.
 	for (const each of await Promise.allSettled(runs))
 		if (each.status === "rejected") verdicts.push({ passed: 0, failures: [String(each.reason)], skipped: [] });
@@ -141,6 +144,7 @@ function summarize(time: string): void {
 		...(isInterrupted ? ["the run was interrupted"] : []),
 	];
 	const skipped = verdicts.flatMap((each) => each.skipped);
+
 	if (results.length === 0 && failures.length === 0) failures.push("no test file was chosen");
 	const slowest = results.toSorted((one, other) => other.seconds - one.seconds).slice(0, 10);
 	if (slowest.length > 0) console.log("\nSlowest files:");

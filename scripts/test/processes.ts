@@ -30,9 +30,11 @@ export function run(
 		env: { ...process.env, NO_COLOR: "1", ...environment },
 		detached: true,
 	});
+
 	closeSync(file);
 	const { pid } = child;
 	if (pid !== undefined) groups.add(pid);
+
 	return new Promise((resolve, reject) => {
 		child.once("error", reject);
 		child.once("exit", (code) => {

@@ -32,6 +32,7 @@ export function judge({ files, results, exitCode }: LaneRun, maySkip: (test: str
 	let passed = 0;
 	const failures: string[] = [];
 	const skipped: string[] = [];
+
 	for (const file of files) {
 		const result = results.find((each) => each.file === file);
 		if (result === undefined) failures.push(`${file} did not run`);
@@ -46,6 +47,7 @@ export function judge({ files, results, exitCode }: LaneRun, maySkip: (test: str
 			else failures.push(`${test} was skipped; in CI, only tests declared with longIt may be skipped`);
 		}
 	}
+
 	if (exitCode !== 0 && failures.length === 0) failures.push(`Vitest ended with exit status ${exitCode}`);
 	return { passed, failures, skipped };
 }

@@ -2,7 +2,10 @@ import { relative } from "node:path";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 import { filesOf, readSuites, testFiles } from "./suites.ts";
 
-/** Starts files in the order of test/suites.json, which lists long ones first, so that all workers end at about the same time. */
+/**
+ * Starts files in the order of test/suites.json, which lists long ones first, so that all workers end at about the same
+ * time.
+ */
 export class ListedOrder extends BaseSequencer {
 	override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
 		const [suites, existing] = [readSuites(), testFiles()];

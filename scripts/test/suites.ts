@@ -7,7 +7,10 @@ export interface Lane {
 	readonly workers: number;
 	/** Runs the lane in a private Docker engine that has only the base images, or our images, too. */
 	readonly engine?: "base" | "images";
-	/** The files, each with what it needs: `root`, programs, and paths that are absolute or begin with `TOOLS/`. A name with `*` means the files that no other entry names. */
+	/**
+	 * The files, each with what it needs: `root`, programs, and paths that are absolute or begin with `TOOLS/`. A name
+	 * with `*` means the files that no other entry names.
+	 */
 	readonly files: Readonly<Record<string, readonly string[]>>;
 }
 

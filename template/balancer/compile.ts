@@ -54,7 +54,8 @@ export function compile(input: CompileInput, previous: Compiled | undefined): Co
 	for (const [name, declared] of groupBy(input.claims, ({ address }) => address?.host)) {
 		const routers = routersAt(name ?? "");
 		const cached = cache?.get(name);
-		const isCurrent = cached !== undefined && haveEqualItems(cached.declared, declared) && haveEqualItems(cached.routers, routers);
+		const isCurrent =
+			cached !== undefined && haveEqualItems(cached.declared, declared) && haveEqualItems(cached.routers, routers);
 		const compiled = isCurrent ? cached.claims : compileHost(declared, routers, rules);
 
 		hosts.set(name, { declared, routers, claims: compiled });

@@ -11,7 +11,7 @@ export { storeImport } from "./certificates/store-import.ts";
 export { readTraefikStore } from "./certificates/traefik-store.ts";
 export { parseUsers } from "./options/auth-users.ts";
 export { optionNamed, parseOptions } from "./options/parse.ts";
-export { defaultSet, parseSet, readAssignments, optionSetLines, formatOptionSet } from "./options/sets.ts";
+export { defaultSet, formatOptionSet, optionSetLines, parseSet, readAssignments } from "./options/sets.ts";
 export { lookupPath, matchRoute } from "./routes/match.ts";
 export { placeName } from "./routes/ownership.ts";
 export { asPrimary } from "./routes/primary.ts";

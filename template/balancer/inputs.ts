@@ -6,7 +6,7 @@ import { InternalNames } from "./inside/inside.ts";
 import { linkPemPaths } from "./link/files.ts";
 import { Link } from "./link/link.ts";
 import type { DesiredState, ManagedProxy } from "./proxy/managed-proxy.ts";
-import { httpsHosts, type Snapshot, type SnapshotInput, buildSnapshot } from "./proxy/snapshot.ts";
+import { buildSnapshot, httpsHosts, type Snapshot, type SnapshotInput } from "./proxy/snapshot.ts";
 import { backendNumbersByKey } from "./routes/table.ts";
 import type { RouteTable } from "./routes/types.ts";
 import { Machine } from "./sources/machine.ts";

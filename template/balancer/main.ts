@@ -142,7 +142,12 @@ export class Balancer {
 		const { driver, files } = this.#proxy;
 		const { sources, certificates, link, traffic } = this.#inputs;
 		const { reachability } = this.#observer;
-		const jobDependencies = (signal: AbortSignal) => ({ ...this.#dependencies, signal, driver, snapshot: this.#snapshot });
+		const jobDependencies = (signal: AbortSignal) => ({
+			...this.#dependencies,
+			signal,
+			driver,
+			snapshot: this.#snapshot,
+		});
 
 		const jobs = new Map<string, SideJob>([["route reports", (signal) => this.#observer.run(signal)]]);
 		if (this.#dependencies.passive) return jobs;
@@ -166,7 +171,9 @@ export class Balancer {
 		const containers = { table: () => this.#snapshot()?.table, local: () => sources.local };
 		jobs.set("internal names", (signal) => releaseRemovedPrimaries({ ...jobDependencies(signal), ...containers }));
 		jobs.set("traffic", (signal) => traffic.run(signal));
-		jobs.set("passwords", (signal) => new PasswordService({ ...jobDependencies(signal), jail: files.paths.jail }).run(signal));
+		jobs.set("passwords", (signal) =>
+			new PasswordService({ ...jobDependencies(signal), jail: files.paths.jail }).run(signal),
+		);
 		jobs.set("bans", (signal) => {
 			this.#bans = new BanKeeper(files.paths.bans, { ...jobDependencies(signal), driver });
 			return this.#bans.run();

@@ -21,10 +21,12 @@ function start(lifeMs = Infinity) {
 	const reconciler = new Reconciler(steps, clock);
 	const stop = new AbortController();
 	const running = reconciler.run(stop.signal);
+
 	onTestFinished(() => {
 		stop.abort();
 		return running;
 	});
+
 	return { clock, seen, reconciler };
 }
 

@@ -16,7 +16,14 @@ interface StatusInputs {
 }
 
 /** Builds the balancer's status from the problems of its components. */
-export function balancerStatus({ inputs, proxy, reconciler, outage, jobProblems, routes }: StatusInputs): BalancerStatus {
+export function balancerStatus({
+	inputs,
+	proxy,
+	reconciler,
+	outage,
+	jobProblems,
+	routes,
+}: StatusInputs): BalancerStatus {
 	const { machine, sources, link } = inputs;
 	const haproxy = proxy.driver?.status();
 	const refusal = haproxy?.error && proxy.driver?.refuses ? `HAProxy: ${haproxy.error}` : undefined;

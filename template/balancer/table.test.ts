@@ -7,7 +7,7 @@ import { bypassWarnings } from "./report/bypasses.ts";
 import { inUse } from "./routes/in-use.ts";
 import type { RouteInstance } from "./routes/instance.ts";
 import { parseClaims } from "./routes/labels.ts";
-import { buildTable, backendNumbersByKey } from "./routes/table.ts";
+import { backendNumbersByKey, buildTable } from "./routes/table.ts";
 import type { Route, RouteRecords, RouteTable } from "./routes/types.ts";
 
 let index = 0;
@@ -15,6 +15,7 @@ function instance(name: string, Meta: Record<string, string>, more: Partial<Rout
 	index++;
 	const Weights = { Passing: 1, Warning: 1 };
 	const place = { Node: "n1", ID: `${name}-${index}`, Name: name, Address: "10.0.0.1", Port: index };
+
 	return {
 		...place,
 		Status: "passing",
@@ -77,7 +78,9 @@ describe("owners", () => {
 		expect(summary(buildTestTable([green], vacant, 15_999))).toEqual(["https://a.test/ blue 0"]);
 		const taken = buildTestTable([green], vacant, 16_000);
 		expect(taken.owners.get("a.test")?.Service).toBe("green");
-		expect(summary(buildTestTable([green], taken, 16_001, { owners: vacant.owners }))).toEqual(["http://a.test/ green 1"]);
+		expect(summary(buildTestTable([green], taken, 16_001, { owners: vacant.owners }))).toEqual([
+			"http://a.test/ green 1",
+		]);
 	});
 
 	test("a container whose service was renamed takes over immediately, and a new service before the held requests fail", () => {
@@ -90,7 +93,10 @@ describe("owners", () => {
 
 		const waiting = buildTestTable([blue], vacant, 2_000);
 		expect([only(waiting).service, waiting.expiresAtMs]).toEqual(["old", 13_000]);
-		expect(only(buildTestTable([blue], waiting, 13_000))).toMatchObject({ service: "blue", number: only(before).number });
+		expect(only(buildTestTable([blue], waiting, 13_000))).toMatchObject({
+			service: "blue",
+			number: only(before).number,
+		});
 	});
 
 	test("a service that waits for an address is warned that it may take it", () => {
@@ -143,15 +149,20 @@ describe("the primary of an internal TCP name", () => {
 		const labels = { route_failover: "true" };
 		const [first, second] = [database("first", labels), database("second", labels)];
 		const failed = buildTestTable([second], buildTestTable([first, second]));
-		expect([used(failed), used(buildTestTable([database("first", labels), second], failed))]).toEqual([[second], [second]]);
+		expect([used(failed), used(buildTestTable([database("first", labels), second], failed))]).toEqual([
+			[second],
+			[second],
+		]);
 	});
 
 	test("gives it up with the weight 0, or outside Docker by leaving the catalog", () => {
 		const second = database("second");
-		expect(used(buildTestTable([database("real", { route_weight: "0" }), second], buildTestTable([database("real")])))).toEqual([
-			second,
-		]);
-		expect(used(buildTestTable([second], buildTestTable([instance("db", { route: "tcp://db.internal:5432" })])))).toEqual([second]);
+		expect(
+			used(buildTestTable([database("real", { route_weight: "0" }), second], buildTestTable([database("real")]))),
+		).toEqual([second]);
+		expect(
+			used(buildTestTable([second], buildTestTable([instance("db", { route: "tcp://db.internal:5432" })]))),
+		).toEqual([second]);
 	});
 });
 
@@ -180,7 +191,10 @@ describe("wrong labels", () => {
 		[{ route_2_auth: "staff" }, "ROUTE_2 is missing"],
 		[{ route_2: "a.test", route_2_auth: "staff" }, "twice, with different options"],
 	])("%j disables the route", (labels, reason) => {
-		const table = buildTestTable([instance("web", { route: "a.test", ...labels }), instance("other", { route: "b.test" })]);
+		const table = buildTestTable([
+			instance("web", { route: "a.test", ...labels }),
+			instance("other", { route: "b.test" }),
+		]);
 		expect(summary(table)).toEqual(["https://a.test/ web 503", "https://b.test/ other 1"]);
 		expect(only(table).claims[0]?.problem).toContain(reason);
 	});
@@ -196,7 +210,9 @@ describe("wrong labels", () => {
 	});
 
 	test("a wrong address without protection costs only itself", () => {
-		expect(summary(buildTestTable([instance("web", { route: "a.test,b_.test:80" })]))).toEqual(["https://a.test/ web 1"]);
+		expect(summary(buildTestTable([instance("web", { route: "a.test,b_.test:80" })]))).toEqual([
+			"https://a.test/ web 1",
+		]);
 	});
 
 	test("a number without its underscore closes that address, and other keys are no labels", () => {
@@ -295,6 +311,7 @@ describe("backends", () => {
 		};
 		const snapshot = buildSnapshot({ table, users, instancesOf: () => [], certificates }, undefined);
 		const backends = new Map([1, 2].map((number) => [number, `route_${number}`]));
+
 		expect(
 			Object.fromEntries(mapEntries(snapshot, { backends, entries: new Map() }, { httpPort: 80, httpsPort: 443 })),
 		).toEqual({

@@ -33,14 +33,18 @@ export function acmeConfig(layer: AcmeLayer, httpPort: number) {
 		if (!hasAcmeSettings) return undefined;
 		throw invalidRoutesSetting("acme_email", "is missing, so no certificate would be ordered");
 	}
-	if (!/^[^\s@,<>]+@[^\s@,<>]+$/.test(email)) throw invalidRoutesSetting("acme_email", `"${email}" is not an email address`);
+	if (!/^[^\s@,<>]+@[^\s@,<>]+$/.test(email))
+		throw invalidRoutesSetting("acme_email", `"${email}" is not an email address`);
 
 	const directory =
 		given === undefined || given === "production" || given === "staging"
 			? acmeDirectories[given ?? "production"]
 			: given;
 	if (!directory.startsWith("https://") || !URL.canParse(directory))
-		throw invalidRoutesSetting("acme_directory", `"${directory}" is not valid; use an https:// URL, staging or production`);
+		throw invalidRoutesSetting(
+			"acme_directory",
+			`"${directory}" is not valid; use an https:// URL, staging or production`,
+		);
 
 	return { email, directory, caFile, profile, httpPort, ...dns };
 }
@@ -54,7 +58,8 @@ function dnsChallengeConfig(layer: AcmeLayer) {
 		throw invalidRoutesSetting("dns_wait", `must be from 0 to ${waitSecondsMax} seconds`);
 
 	const wildcards = wildcardDomains(layer);
-	if (wildcards.length > wildcardsMax) throw invalidRoutesSetting("acme_wildcards", `the limit is ${wildcardsMax} domains`);
+	if (wildcards.length > wildcardsMax)
+		throw invalidRoutesSetting("acme_wildcards", `the limit is ${wildcardsMax} domains`);
 	if (wildcards.length > 0 && (dnsProvider ?? dnsCommand) === undefined)
 		throw invalidRoutesSetting("dns_provider", "is missing, but wildcard certificates require the DNS-01 challenge");
 

@@ -13,5 +13,7 @@ export function usesSourcePlaceholder(command: Command): boolean {
 export function withSource(command: Command, path: string): Command {
 	if ("argv" in command) return { argv: command.argv.map((word) => word.replace(sourcePlaceholder, () => path)) };
 	const needsNoQuotes = /^[\w@%+=:,./-]+$/.test(path);
-	return { text: command.text.replace(sourcePlaceholder, () => (needsNoQuotes ? path : `'${path.replaceAll("'", `'\\''`)}'`)) };
+	return {
+		text: command.text.replace(sourcePlaceholder, () => (needsNoQuotes ? path : `'${path.replaceAll("'", `'\\''`)}'`)),
+	};
 }

@@ -108,6 +108,7 @@ describe("configuration", () => {
 				command = "reload" on_fail = "rollback" wait = "1s"
 			}`);
 		const { templates, groups } = load(["-config", path]);
+
 		expect(templates[0]).toMatchObject({
 			limits: { check: { text: "c {{ .Src }}" }, minBytes: 5, minMatches: [{ pattern: "x", count: 1 }] },
 			verify: { argv: ["v", "w"] },

@@ -1,5 +1,5 @@
 import { formatIpAddress, parseIpAddress } from "../../lib/net/ip-address.ts";
-import { type AcmeLayer, parseDnsProvider, parsePublicDomain, invalidRoutesSetting, wildcardDomains } from "./acme.ts";
+import { type AcmeLayer, invalidRoutesSetting, parseDnsProvider, parsePublicDomain, wildcardDomains } from "./acme.ts";
 
 const domainsMax = 100;
 const addressesMax = 4;
@@ -12,7 +12,8 @@ export function dnsRecordsConfig(layer: AcmeLayer & { readonly "public-address"?
 	const { "dns-records": given = [], "public-address": addresses = [] } = layer;
 	if (given.length === 0) return undefined;
 	if (given.length > domainsMax) throw invalidRoutesSetting("dns_records", `the limit is ${domainsMax} domains`);
-	if (addresses.length > addressesMax) throw invalidRoutesSetting("public_address", `the limit is ${addressesMax} addresses`);
+	if (addresses.length > addressesMax)
+		throw invalidRoutesSetting("public_address", `the limit is ${addressesMax} addresses`);
 
 	const provider = parseDnsProvider(layer);
 	if (provider === undefined || provider === "command")

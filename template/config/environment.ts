@@ -36,7 +36,10 @@ export function environmentLayer(variables: Variables): ConfigLayer {
 	};
 }
 
-function booleanSetting<Name extends string>(name: Name, text: string | undefined): { readonly [Key in Name]?: boolean } {
+function booleanSetting<Name extends string>(
+	name: Name,
+	text: string | undefined,
+): { readonly [Key in Name]?: boolean } {
 	const value = text === undefined ? undefined : parseBool(text);
 	return value === undefined ? {} : ({ [name]: value } as { readonly [Key in Name]?: boolean });
 }

@@ -28,7 +28,7 @@ import type {
 	WaitLayer,
 } from "./layer.ts";
 import { routesBlock } from "./routes.ts";
-import { block, toFields, toLayer, type Rows, to } from "./rows.ts";
+import { block, type Rows, to, toFields, toLayer } from "./rows.ts";
 import { parseWait } from "./values.ts";
 
 const { bool, durationMs, int, text, textOr, texts } = field;

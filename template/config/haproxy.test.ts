@@ -28,6 +28,7 @@ describe("haproxy blocks", () => {
 				backend "web" { }
 			}
 			haproxy { socket = "/run/b.sock" backend "db" { } }`);
+
 		expect(haproxy.map(({ backends }) => backends.map(({ name }) => name))).toEqual([["api", "web"], ["db"]]);
 		expect(haproxy[0]).toMatchObject({
 			sockets: [{ path: "/run/a.sock" }, { host: "127.0.0.1", port: 9999 }, { host: "::1", port: 9999 }],

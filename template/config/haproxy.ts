@@ -2,7 +2,7 @@ import { DiscoError } from "../../lib/errors.ts";
 import { type Field, field } from "../../lib/hcl/index.ts";
 import type { Command } from "../../lib/process/command.ts";
 import type { HaproxyBackendLayer, HaproxyLayer } from "./layer.ts";
-import { toFields, toLayer, type Rows, to } from "./rows.ts";
+import { type Rows, to, toFields, toLayer } from "./rows.ts";
 import type { HaproxyBackendConfig, HaproxyConfig, SocketAddress, TemplateConfig } from "./types.ts";
 
 const { durationMs, int, text, texts } = field;
@@ -103,7 +103,8 @@ export function withReloads(
 		if (file === undefined || reload === undefined) return current;
 
 		const writer = current.find(({ destination }) => destination === file);
-		if (writer === undefined) throw invalid(`haproxy.config: no template outside a group has the destination "${file}"`);
+		if (writer === undefined)
+			throw invalid(`haproxy.config: no template outside a group has the destination "${file}"`);
 		if (writer.command !== undefined) {
 			throw invalid(`haproxy.reload: the template for "${file}" already has a command; remove one of the two`);
 		}

@@ -1,4 +1,4 @@
-import { toFetched, type Dependency } from "./dependency.ts";
+import { type Dependency, toFetched } from "./dependency.ts";
 
 /** Reads the root certificates of the datacenter's CA. */
 export const rootsDependency: Dependency = {

@@ -16,7 +16,11 @@ export function datacentersDependency(ignoreFailing: boolean): Dependency {
 	};
 }
 
-async function listDatacenters(client: Client, ignoreFailing: boolean, signal: AbortSignal): Promise<readonly string[]> {
+async function listDatacenters(
+	client: Client,
+	ignoreFailing: boolean,
+	signal: AbortSignal,
+): Promise<readonly string[]> {
 	const all = sortedStrings(await client.catalog.datacenters({ signal }));
 	if (!ignoreFailing) return all;
 

@@ -2,7 +2,7 @@ import { isHttpStatus, kvText } from "../../client/index.ts";
 import { pause } from "../../lib/env/index.ts";
 import { routeKeys } from "../../lib/routes/keys.ts";
 import { isProtectiveSet } from "../../lib/routes/protection.ts";
-import { toFetched, type Dependency } from "./dependency.ts";
+import { type Dependency, toFetched } from "./dependency.ts";
 
 /**
  * Whether the default option set protects all routes. `unknown` means that the token is not allowed to read the set.

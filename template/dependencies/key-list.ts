@@ -1,8 +1,8 @@
 import { kvBytes } from "../../client/index.ts";
 import type { KvPair } from "../../lib/api/index.ts";
 import { textOfBytes } from "../gotmpl/index.ts";
-import { toFetched, type Dependency, withDatacenter } from "./dependency.ts";
-import { dependencyId, buildGrammar, withPrefix, matchArgument, pieces } from "./query-text.ts";
+import { type Dependency, toFetched, withDatacenter } from "./dependency.ts";
+import { buildGrammar, dependencyId, matchArgument, pieces, withPrefix } from "./query-text.ts";
 import type { KeyPairRecord } from "./records.ts";
 
 const grammar = buildGrammar(pieces.key, pieces.query, pieces.datacenter);

@@ -1,8 +1,8 @@
 import type { CatalogNode } from "../../client/index.ts";
-import { toFetched, type Dependency, withDatacenter } from "./dependency.ts";
+import { type Dependency, toFetched, withDatacenter } from "./dependency.ts";
 import { nodeRecord } from "./nodes.ts";
 import { byFields, sortedStrings } from "./order.ts";
-import { dependencyId, buildGrammar, withPrefix, matchArgument, pieces } from "./query-text.ts";
+import { buildGrammar, dependencyId, matchArgument, pieces, withPrefix } from "./query-text.ts";
 import type { NodeDetailRecord } from "./records.ts";
 
 const grammar = buildGrammar("(?:", pieces.nodeName, pieces.query, pieces.datacenter, ")?");

@@ -1,7 +1,7 @@
 import type { NodeRecord } from "../../lib/api/index.ts";
-import { toFetched, type Dependency, withDatacenter } from "./dependency.ts";
+import { type Dependency, toFetched, withDatacenter } from "./dependency.ts";
 import { byFields } from "./order.ts";
-import { dependencyId, buildGrammar, withPrefix, matchArgument, pieces } from "./query-text.ts";
+import { buildGrammar, dependencyId, matchArgument, pieces, withPrefix } from "./query-text.ts";
 import type { CatalogNodeRecord } from "./records.ts";
 
 const grammar = buildGrammar(pieces.query, pieces.datacenter, pieces.near);

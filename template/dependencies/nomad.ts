@@ -1,7 +1,7 @@
 import { encodePath } from "../../lib/secrets/connection.ts";
 import type { Dependency } from "./dependency.ts";
 import { sortedStrings } from "./order.ts";
-import { dependencyId, buildGrammar, withPrefix, matchArgument, pieces } from "./query-text.ts";
+import { buildGrammar, dependencyId, matchArgument, pieces, withPrefix } from "./query-text.ts";
 
 const namespaceAndRegion = String.raw`(?:@(?<namespace>[\w-]+|\*)(?:\.(?<region>[\w-]+))?)?`;
 const variableGrammar = buildGrammar("/?(?<path>[^@]+)", namespaceAndRegion);

@@ -2,12 +2,19 @@ import { isMaintenanceCheck, type ServiceEntry } from "../../lib/api/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { compareUtf8 } from "../../lib/json/index.ts";
 import { checkRecord } from "./check.ts";
-import { toFetched, type Dependency, withDatacenter } from "./dependency.ts";
+import { type Dependency, toFetched, withDatacenter } from "./dependency.ts";
 import { sortedStrings } from "./order.ts";
-import { dependencyId, buildGrammar, withPrefix, matchArgument, pieces } from "./query-text.ts";
+import { buildGrammar, dependencyId, matchArgument, pieces, withPrefix } from "./query-text.ts";
 import type { ServiceInstanceRecord, ServiceStatus } from "./records.ts";
 
-const grammar = buildGrammar(pieces.tag, pieces.serviceName, pieces.query, pieces.datacenter, pieces.near, pieces.filter);
+const grammar = buildGrammar(
+	pieces.tag,
+	pieces.serviceName,
+	pieces.query,
+	pieces.datacenter,
+	pieces.near,
+	pieces.filter,
+);
 
 const statuses: readonly string[] = ["any", "passing", "warning", "critical", "maintenance"];
 

@@ -1,6 +1,6 @@
-import { toFetched, type Dependency, withDatacenter } from "./dependency.ts";
+import { type Dependency, toFetched, withDatacenter } from "./dependency.ts";
 import { byFields, sortedStrings } from "./order.ts";
-import { dependencyId, buildGrammar, withPrefix, matchArgument, pieces } from "./query-text.ts";
+import { buildGrammar, dependencyId, matchArgument, pieces, withPrefix } from "./query-text.ts";
 import type { ServiceNameRecord } from "./records.ts";
 
 const grammar = buildGrammar(pieces.query, pieces.datacenter);

@@ -44,7 +44,11 @@ export function certificateDependency(text: string, args: readonly string[], fil
 	return vaultDependency({ ...request, kind: "certificate", files: [file] }, ["Key"]);
 }
 
-function buildWriteRequest(kind: string, text: string, args: readonly string[]): Pick<SecretRequest, "id" | "path" | "data"> {
+function buildWriteRequest(
+	kind: string,
+	text: string,
+	args: readonly string[],
+): Pick<SecretRequest, "id" | "path" | "data"> {
 	const path = secretPath(text, kind);
 	const pairs = args.flatMap((argument, position) => {
 		if (argument === "") return [];

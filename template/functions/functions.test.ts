@@ -11,6 +11,7 @@ async function render(text: string, data: Readonly<Record<string, unknown>> = {}
 	const scratch = new Map<string, GoValue>();
 	const missing: string[] = [];
 	const warnings: string[] = [];
+
 	const functions = createFunctions(
 		{
 			data: ({ id }) => {
@@ -30,6 +31,7 @@ async function render(text: string, data: Readonly<Record<string, unknown>> = {}
 		},
 		denylist,
 	);
+
 	const template = parse({ name: "", text, functions });
 	return { text: template.execute({ functions, missingKey: "zero", data: null }), missing, warnings };
 }
@@ -196,10 +198,12 @@ describe("API functions", () => {
 			"health.service(shop.api|passing)": [{ ID: "tagged" }],
 		};
 		const each = async (expression: string) => (await render(`{{ range services }}${expression}{{ end }}`, lists)).text;
+
 		expect(await each("{{ range service .Name }}{{ .ID }} {{ end }}")).toBe("api blank dotted ");
 		expect(await each("{{ range instances .Name }}{{ .ID }} {{ end }}")).toBe("api blank dotted ");
 		const any = '{{ if eq .Name "shop.api" }}{{ range service (printf "%s|any" .Name) }}{{ .ID }}{{ end }}{{ end }}';
 		expect(await each(any)).toBe("any");
+
 		// A string literal in the template is parsed as a tag and a name.
 		expect((await render('{{ range service "shop.api" }}{{ .ID }}{{ end }}', lists)).text).toBe("tagged");
 	});
@@ -218,6 +222,7 @@ describe("API functions", () => {
 		};
 		const servers = (target: string) =>
 			render(`{{ range instances "api" | entriesFor "${target}" }}{{ .SafeName }}={{ .HostPort }} {{ end }}`, lists);
+
 		expect((await servers("haproxy")).text).toBe("a=10.0.0.1:80 b=[fd00::1]:80 e=db.example:80 ");
 		expect((await servers("nftables")).text).toBe("a=10.0.0.1:80 ");
 		const nginx = await servers("nginx");

@@ -2,7 +2,7 @@ import type { KeyPairRecord, ServiceInstanceRecord } from "../dependencies/index
 import { anySliceType, type GoValue, goFunc, goMap, goSignature, intType } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
 import { recordTypes } from "./record-types.ts";
-import { sliceElements, fieldValue, numberValue, stringValue, typeName } from "./values.ts";
+import { fieldValue, numberValue, sliceElements, stringValue, typeName } from "./values.ts";
 
 const byMetaType = goSignature(
 	"func(string, []*dependency.HealthService) (map[string][]*dependency.HealthService, error)",

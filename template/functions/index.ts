@@ -8,4 +8,12 @@ export type { FunctionContext } from "./context.ts";
 export { countMatches, loadRegex } from "./regex.ts";
 export { createFunctions, functionNames, isPure, preloadFunctions } from "./registry.ts";
 export { mapSet, mapValues } from "./scratch.ts";
-export { sliceElements, sortedMapEntries, fieldValue, numberValue, structTypeOf, textMap, stringValue } from "./values.ts";
+export {
+	fieldValue,
+	numberValue,
+	sliceElements,
+	sortedMapEntries,
+	stringValue,
+	structTypeOf,
+	textMap,
+} from "./values.ts";

@@ -13,7 +13,16 @@ import {
 } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
 import { jsonMembers } from "./record-types.ts";
-import { sliceElements, sortedMapEntries, fieldValue, numberValue, sliceTypeOf, structTypeOf, stringValue, typeName } from "./values.ts";
+import {
+	fieldValue,
+	numberValue,
+	sliceElements,
+	sliceTypeOf,
+	sortedMapEntries,
+	stringValue,
+	structTypeOf,
+	typeName,
+} from "./values.ts";
 
 /** Functions that read and write JSON as Go's `encoding/json` does. */
 export const jsonFunctions: FunctionFamily = {

@@ -1,6 +1,6 @@
 import { type GoValue, goFunc, isInteger, typeOf } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
-import { sliceElements, numberValue, stringValue, typeName } from "./values.ts";
+import { numberValue, sliceElements, stringValue, typeName } from "./values.ts";
 
 /** `contains` and related functions. */
 export const listFunctions: FunctionFamily = {

@@ -41,7 +41,9 @@ function arithmetic(name: string, operation: Operation) {
 	return goFunc("func(any, any) (any, error)", (b: GoValue, a: GoValue) => {
 		const kinds = [operandKind(name, a, operation), operandKind(name, b, operation)];
 		if (kinds.includes("float")) {
-			return goFloat((operation.float as NonNullable<Operation["float"]>)(Number(numberValue(a)), Number(numberValue(b))));
+			return goFloat(
+				(operation.float as NonNullable<Operation["float"]>)(Number(numberValue(a)), Number(numberValue(b))),
+			);
 		}
 
 		const result = operation.integer(BigInt(numberValue(a) ?? 0), BigInt(numberValue(b) ?? 0));

@@ -2,7 +2,7 @@ import type { KeyPairRecord } from "../dependencies/index.ts";
 import { type GoValue, goFunc } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
 import { recordTypes } from "./record-types.ts";
-import { sortedMapEntries, numberValue, textMap, stringValue, typeName } from "./values.ts";
+import { numberValue, sortedMapEntries, stringValue, textMap, typeName } from "./values.ts";
 
 /** Functions that turn flat maps into nested ones, and merge nested ones. */
 export const nestingFunctions: FunctionFamily = {

@@ -1,4 +1,4 @@
-import { type GoValue, goFloat, goMethod, normalizeInteger, namedType, stringType, Typed } from "../gotmpl/index.ts";
+import { type GoValue, goFloat, goMethod, namedType, normalizeInteger, stringType, Typed } from "../gotmpl/index.ts";
 
 /**
  * Formats a float like Go's `strconv.FormatFloat(value, 'g', -1, 64)`. Exponent notation is used if the decimal
@@ -35,7 +35,9 @@ export function plainDecimal(value: number): string {
 }
 
 function wholeNumber(text: string): number | bigint | undefined {
-	return /^-?\d+$/.test(text) && BigInt.asIntN(64, BigInt(text)) === BigInt(text) ? normalizeInteger(BigInt(text)) : undefined;
+	return /^-?\d+$/.test(text) && BigInt.asIntN(64, BigInt(text)) === BigInt(text)
+		? normalizeInteger(BigInt(text))
+		: undefined;
 }
 
 /** The type of numbers in secrets. They keep their original text. */

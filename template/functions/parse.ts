@@ -6,8 +6,8 @@ const int64Range = [-(2n ** 63n), 2n ** 63n - 1n] as const;
 const uint64Range = [0n, 2n ** 64n - 1n] as const;
 
 /**
- * Functions that convert strings to numbers and booleans as Go's `strconv` does. `""` becomes the zero value, because `key`
- * returns it while its data has not arrived.
+ * Functions that convert strings to numbers and booleans as Go's `strconv` does. `""` becomes the zero value, because
+ * `key` returns it while its data has not arrived.
  */
 export const parseFunctions: FunctionFamily = {
 	parseBool: goFunc("func(string) (bool, error)", (text: string) => {
@@ -37,8 +37,8 @@ export function parseInteger(text: string): number | bigint {
 }
 
 /**
- * Reads a float as Go's `strconv.ParseFloat` does, but without hexadecimal numbers and underscores; returns undefined for
- * anything else.
+ * Reads a float as Go's `strconv.ParseFloat` does, but without hexadecimal numbers and underscores; returns undefined
+ * for anything else.
  */
 function parseFloat64(text: string): number | undefined {
 	if (/^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?$/.test(text)) return Number(text);

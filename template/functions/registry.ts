@@ -130,7 +130,9 @@ export function isPure(name: string): boolean {
 export async function functionNames(): Promise<readonly string[]> {
 	const makers = [...familyFactories, (await loadSprig()).functions];
 	// None of these functions is called, so the context can be empty.
-	return [...contextFreeFamilies, ...makers.map((make) => make({} as FunctionContext))].flatMap(Object.keys).concat(secretNames);
+	return [...contextFreeFamilies, ...makers.map((make) => make({} as FunctionContext))]
+		.flatMap(Object.keys)
+		.concat(secretNames);
 }
 
 /**

@@ -58,11 +58,13 @@ describe("the sandbox", () => {
 			const functions = createFunctions(context as unknown as FunctionContext, []);
 			return parse({ name: "", text, functions }).execute({ functions });
 		};
+
 		const write = (path: string) => `{{ writeToFile "${join(dir, path)}" "" "" "0644" "x" }}`;
 		expect(call(write("box/new/file"), true)).toBe("");
 		expect(() => call(write("outside"), true)).toThrow("is outside of sandbox");
 		expect(() => call(write("box/up/outside"), true)).toThrow("is outside of sandbox");
 		expect(call(write("outside"), false)).toBe("");
+
 		const plugin = `{{ plugin "cat" "${join(dir, "secret")}" }}`;
 		expect(() => call(plugin, true)).toThrow("plugin is not allowed with sandbox_path");
 		expect(call(plugin, false)).toBe("secret");

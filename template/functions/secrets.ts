@@ -147,7 +147,9 @@ function secretData(secret: Secret, id: string, context: FunctionContext): GoVal
 	const hasWithWarning = (name: string) => {
 		if (!has(name) && Object.hasOwn(inner, name)) {
 			const suggestion = /^\w+$/.test(name) ? `.Data.data.${name}` : `index .Data.data ${JSON.stringify(name)}`;
-			context.warnOnce(`${id}: .Data has no ${name}, because the secret is in a version 2 KV engine; use ${suggestion}`);
+			context.warnOnce(
+				`${id}: .Data has no ${name}, because the secret is in a version 2 KV engine; use ${suggestion}`,
+			);
 		}
 		return has(name);
 	};

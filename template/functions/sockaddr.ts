@@ -53,7 +53,8 @@ const functions: ReadonlyMap<string, GoFunction> = new Map(
 	Object.entries(addressFunctions).map(([name, { words, isSource, run }]) => {
 		const argumentCount = isSource === true ? words : words + 1;
 		const call = (...raw: GoValue[]): GoValue => {
-			if (raw.length !== argumentCount) throw new Error(`wrong number of args for ${name}: want ${argumentCount} got ${raw.length}`);
+			if (raw.length !== argumentCount)
+				throw new Error(`wrong number of args for ${name}: want ${argumentCount} got ${raw.length}`);
 			const addresses = isSource === true ? interfaceAddresses() : toAddresses(name, raw.at(-1));
 			return toTemplateValue(run(raw.slice(0, words).map(plainText), addresses));
 		};

@@ -1,6 +1,14 @@
 import { builtins, bytesOfText, type GoValue, goFunc, kindOf, Typed } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
-import { sliceElements, sortedMapEntries, fieldValue, numberValue, structTypeOf, stringValue, typeName } from "./values.ts";
+import {
+	fieldValue,
+	numberValue,
+	sliceElements,
+	sortedMapEntries,
+	stringValue,
+	structTypeOf,
+	typeName,
+} from "./values.ts";
 
 /**
  * Functions that print values with their types, in the format of the go-spew library. Pointer addresses are omitted,

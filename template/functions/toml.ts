@@ -2,7 +2,7 @@ import { compareUtf8 } from "../../lib/json/index.ts";
 import { type GoValue, goFunc, kindOf, Typed } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
 import { plainDecimal, withoutJsonNumber } from "./number-text.ts";
-import { sliceElements, sortedMapEntries, fieldValue, numberValue, structTypeOf, stringValue } from "./values.ts";
+import { fieldValue, numberValue, sliceElements, sortedMapEntries, stringValue, structTypeOf } from "./values.ts";
 
 /** The function `toTOML`, which writes the same text as consul-template's TOML library. */
 export const tomlFunctions: FunctionFamily = {
@@ -77,7 +77,8 @@ function formatInline(given: GoValue): string {
 	const elements = sliceElements(value);
 	if (elements !== undefined) return `[${elements.map(formatInline).join(", ")}]`;
 	const members = tableMembers(value);
-	if (members !== undefined) return `{${members.map(([key, item]) => `${keyText(key)} = ${formatInline(item)}`).join(", ")}}`;
+	if (members !== undefined)
+		return `{${members.map(([key, item]) => `${keyText(key)} = ${formatInline(item)}`).join(", ")}}`;
 
 	if (value === null || value === undefined) throw new Error("toml: cannot encode a nil value");
 	return String(value instanceof Typed ? value.raw : value);

@@ -10,15 +10,15 @@ import {
 	goFunc,
 	goInteger,
 	goMap,
-	normalizeInteger,
 	kindOf,
+	normalizeInteger,
 	Typed,
 	uint64Type,
 	wellFormed,
 } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
 import { floatText, withoutJsonNumber } from "./number-text.ts";
-import { sliceElements, sortedMapEntries, fieldValue, numberValue, structTypeOf, stringValue } from "./values.ts";
+import { fieldValue, numberValue, sliceElements, sortedMapEntries, stringValue, structTypeOf } from "./values.ts";
 
 /** The YAML parser; undefined until `loadYaml` has loaded it. */
 let yaml: typeof import("../../lib/yaml/index.ts") | undefined;
@@ -61,12 +61,16 @@ function toYamlOutput(value: GoValue): YamlOutput {
 	const struct = structTypeOf(value);
 	if (struct !== undefined && (value as Typed).raw !== undefined) {
 		// yaml.v2 writes the names of struct fields in lower case, and keeps their order.
-		return new Map([...struct.fields.keys()].map((name) => [name.toLowerCase(), toYamlOutput(fieldValue(value, name))]));
+		return new Map(
+			[...struct.fields.keys()].map((name) => [name.toLowerCase(), toYamlOutput(fieldValue(value, name))]),
+		);
 	}
 
 	const entries = sortedMapEntries(value);
 	if (entries === undefined) return toYamlScalar(withoutJsonNumber(value));
-	return new Map(entries.sort(([a], [b]) => compareKeys(a, b)).map(([key, item]) => [toYamlScalar(key), toYamlOutput(item)]));
+	return new Map(
+		entries.sort(([a], [b]) => compareKeys(a, b)).map(([key, item]) => [toYamlScalar(key), toYamlOutput(item)]),
+	);
 }
 
 /** Compares keys: numbers and booleans (as 0 and 1) come first, then null, then strings. */

@@ -4,10 +4,10 @@ import { describe, type NumberLiteral, type Operand } from "./nodes.ts";
 import { fail, type State } from "./state.ts";
 import {
 	anyType,
-	isAssignable,
 	canBeNil,
 	complex128Type,
 	type GoType,
+	isAssignable,
 	isSigned,
 	isUnsigned,
 	pointerTo,
@@ -54,7 +54,8 @@ export function literalArgument(
 
 	const { kind } = type;
 	if (kind === "bool") return node.kind === "bool" ? goValue(type, node.value) : failExpected(state, "bool", node);
-	if (kind === "string") return node.kind === "string" ? goValue(type, node.value) : failExpected(state, "string", node);
+	if (kind === "string")
+		return node.kind === "string" ? goValue(type, node.value) : failExpected(state, "string", node);
 
 	const forms = node.kind === "number" ? node.forms : undefined;
 	if (kind === "float64") return numberArgument(state, node, type, "float", forms?.float);

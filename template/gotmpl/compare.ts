@@ -1,5 +1,5 @@
 /** Implements `eq ne lt le gt ge` with Go's rules for which values can be compared. */
-import { structFields, isNilValue } from "./access.ts";
+import { isNilValue, structFields } from "./access.ts";
 import { compareTexts } from "./bytes.ts";
 import { plainFlags } from "./format/flags.ts";
 import { formatValue, plainText } from "./format/value.ts";
@@ -53,7 +53,9 @@ function equals(left: GoValue, right: GoValue): boolean {
 /** Compares slices, maps, structs, pointers and nil. */
 function equalsOther(left: GoValue, right: GoValue): boolean {
 	if (kindOf(left) !== kindOf(right) && !isAbsent(left) && !isAbsent(right)) {
-		throw new Error(`non-comparable types ${formatForError(left)}: ${typeText(left)}, ${typeText(right)}: ${plainText(right)}`);
+		throw new Error(
+			`non-comparable types ${formatForError(left)}: ${typeText(left)}, ${typeText(right)}: ${plainText(right)}`,
+		);
 	}
 
 	if (isNilValue(left) || isNilValue(right)) return isNilValue(left) === isNilValue(right);

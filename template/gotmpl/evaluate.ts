@@ -1,7 +1,7 @@
 /** Evaluates pipelines, commands and operands: the part of execution that computes values. */
 
 import { elementType, indirect, isNilValue, mapElement } from "./access.ts";
-import { checkArgument, literalValue, literalArgument, nilArgument } from "./arguments.ts";
+import { checkArgument, literalArgument, literalValue, nilArgument } from "./arguments.ts";
 import { builtins, callFunction } from "./builtins.ts";
 import { checkCount, invoke, parameterType } from "./call.ts";
 import { UnknownField } from "./error.ts";
@@ -18,7 +18,7 @@ import {
 } from "./nodes.ts";
 import { fail, findBinding, type State } from "./state.ts";
 import { isTrue } from "./truth.ts";
-import { anyType, isAssignable, type FuncType, type GoType, stringType } from "./types.ts";
+import { anyType, type FuncType, type GoType, isAssignable, stringType } from "./types.ts";
 import { type GoFunction, type GoValue, goValue, rawOf, Typed, typeOf, typeText } from "./values.ts";
 
 /**

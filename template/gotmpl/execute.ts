@@ -243,7 +243,8 @@ function executeRange(state: State, frames: Frames, outer: Frame, node: Branch):
 	}
 
 	const loop = startLoop(state, node, value);
-	const iterations = recording === undefined && loop !== undefined ? createIterationCache(state, node, value) : undefined;
+	const iterations =
+		recording === undefined && loop !== undefined ? createIterationCache(state, node, value) : undefined;
 	const frame: Frame = {
 		list: node.body,
 		next: 0,

@@ -1,7 +1,7 @@
 /** Implements `index`, `slice` and `len`. */
 import { elementAt, elementType, indirect, isNilValue, itemsOf, keyType, lengthOf, mapElement } from "./access.ts";
 import { byteAt, sliceBytes } from "./bytes.ts";
-import { isAssignable, canBeNil, type GoType, isInteger, uint8Type } from "./types.ts";
+import { canBeNil, type GoType, isAssignable, isInteger, uint8Type } from "./types.ts";
 import { type GoValue, goValue, kindOf, rawOf, Typed, typeOf, typeText } from "./values.ts";
 
 /**

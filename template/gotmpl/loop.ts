@@ -1,5 +1,5 @@
 /** Iterates over the value of a `range`. */
-import { elementType, sortedEntries, isNilValue, itemsOf } from "./access.ts";
+import { elementType, isNilValue, itemsOf, sortedEntries } from "./access.ts";
 import { plainText } from "./format/value.ts";
 import type { Branch, Pipe } from "./nodes.ts";
 import { fail, type State } from "./state.ts";
@@ -102,7 +102,12 @@ function* channelPairs(value: GoValue, elem: GoType): Generator<Pair> {
 	for (const item of (value as Typed).raw as Iterable<unknown>) yield [i++, goValue(elem, item)];
 }
 
-function* iteratorPairs(value: GoValue, elements: readonly GoType[], yields: 1 | 2, hasTwoVariables: boolean): Generator<Pair> {
+function* iteratorPairs(
+	value: GoValue,
+	elements: readonly GoType[],
+	yields: 1 | 2,
+	hasTwoVariables: boolean,
+): Generator<Pair> {
 	const [first, second] = elements as readonly [GoType, GoType];
 	for (const item of (rawOf(value) as () => Iterable<unknown>)()) {
 		if (yields === 1) {

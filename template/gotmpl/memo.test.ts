@@ -10,13 +10,16 @@ function world(text: string) {
 	const lists = new Map<string, readonly Instance[]>();
 	let asked = 0;
 	let said = 0;
+
 	/** The lists that the current iteration has read. */
 	let noted: Map<string, readonly Instance[]> | undefined;
+
 	const list = (name: string) => {
 		const found = lists.get(name) ?? [];
 		noted?.set(name, found);
 		return found;
 	};
+
 	const functions = new Map([
 		["list", goFunc("func(string) []Instance", list, { Instance: instance })],
 		[
@@ -34,6 +37,7 @@ function world(text: string) {
 			}),
 		],
 	]);
+
 	const template = parse({ name: "t", text, functions });
 	const isPure = (name: string) => name !== "ask" && name !== "list";
 	const memo = template.memo(isPure);
@@ -49,6 +53,7 @@ function world(text: string) {
 		},
 		same: (all) => [...(all as typeof lists)].every(([name, list]) => lists.get(name) === list),
 	});
+
 	return {
 		lists,
 		asked: () => asked,

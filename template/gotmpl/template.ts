@@ -122,7 +122,8 @@ export function parse(options: ParseOptions): Template {
 		}
 	}
 
-	const start = (executeOptions: ExecuteOptions): Execution => startExecution(main, { definitions, shared }, executeOptions);
+	const start = (executeOptions: ExecuteOptions): Execution =>
+		startExecution(main, { definitions, shared }, executeOptions);
 	return {
 		name,
 		templates: [...definitions.keys()].sort(compareTexts),

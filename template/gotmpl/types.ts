@@ -119,7 +119,9 @@ export function mapOf(key: GoType, elem: GoType): MapType {
 		maps.set(key, byElem);
 	}
 
-	return intern(byElem, elem, () => makeType<MapType>(`map[${key.text}]${elem.text}`, false, { kind: "map", key, elem }));
+	return intern(byElem, elem, () =>
+		makeType<MapType>(`map[${key.text}]${elem.text}`, false, { kind: "map", key, elem }),
+	);
 }
 
 /** Returns the type `*ELEM`. */

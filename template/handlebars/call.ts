@@ -1,11 +1,11 @@
-import { sliceElements, numberValue, textMap, stringValue } from "../functions/index.ts";
+import { numberValue, sliceElements, stringValue, textMap } from "../functions/index.ts";
 import {
-	isAssignable,
 	type FuncType,
 	type GoFunction,
 	type GoType,
 	type GoValue,
 	goValue,
+	isAssignable,
 	isInteger,
 	rawOf,
 	typeOf,

@@ -64,7 +64,10 @@ function parseError(name: string, error: unknown): DiscoError {
 
 	const unknownHelper = /unknown helper (\S+)/.exec(message)?.[1];
 	if (unknownHelper !== undefined) {
-		return new DiscoError("TEMPLATE_PARSE", `${name}: parse: template: :${line}: function "${unknownHelper}" not defined`);
+		return new DiscoError(
+			"TEMPLATE_PARSE",
+			`${name}: parse: template: :${line}: function "${unknownHelper}" not defined`,
+		);
 	}
 
 	const lines = message.replace(/^Parse error on line \d+:\n/, "").split("\n");

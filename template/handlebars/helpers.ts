@@ -4,7 +4,7 @@ import { type Logger, parseLogLevel } from "../../lib/log/index.ts";
 import { mapSet, mapValues } from "../functions/index.ts";
 import type { GoFunction, GoValue } from "../gotmpl/index.ts";
 import { callFunction } from "./call.ts";
-import { plainToGoValue, keysInOrder, toPlainValue, iterationsMax } from "./plain.ts";
+import { iterationsMax, keysInOrder, plainToGoValue, toPlainValue } from "./plain.ts";
 
 /** The options that Handlebars passes to a helper after its arguments. `loc` was added in Handlebars 4.7. */
 type Options = HelperOptions & {
@@ -33,7 +33,9 @@ export function functionHelpers(
 
 			const { line = 0, column = 0 } = options.loc?.start ?? {};
 			onCall({ line, column: column + 1 });
-			const result = withErrorPosition(name, options, () => toPlainValue(callFunction(name, call, args.map(plainToGoValue))));
+			const result = withErrorPosition(name, options, () =>
+				toPlainValue(callFunction(name, call, args.map(plainToGoValue))),
+			);
 			return typeof options.fn === "function" ? renderBlock(result, this, options, budget) : result;
 		};
 	}
@@ -112,7 +114,8 @@ function renderEach(value: unknown, context: unknown, options: Options, budget: 
 	if (items.length === 0) return options.inverse(context);
 
 	budget.iterationsLeft -= items.length;
-	if (budget.iterationsLeft < 0) throw new Error(`the template's loops run for more than ${iterationsMax} iterations in total`);
+	if (budget.iterationsLeft < 0)
+		throw new Error(`the template's loops run for more than ${iterationsMax} iterations in total`);
 
 	// All iterations share one frame, as in Handlebars' own `each`.
 	const data = Object.assign(Object.create(null) as object, options.data, { _parent: options.data });

@@ -10,8 +10,8 @@ import { createRecorder, type RenderingDependencies } from "../render/recorder.t
 import type { Renderer } from "../render/renderer.ts";
 import { readSourceText } from "../render/source-text.ts";
 import { compile, errorLineNumber, partialNames } from "./compile.ts";
-import { blockHelpers, functionHelpers, HelperError, logHelper, scratchHelpers, type LoopBudget } from "./helpers.ts";
-import { toPlainValue, recordFields, iterationsMax } from "./plain.ts";
+import { blockHelpers, functionHelpers, HelperError, type LoopBudget, logHelper, scratchHelpers } from "./helpers.ts";
+import { iterationsMax, recordFields, toPlainValue } from "./plain.ts";
 
 /** Handlebars' built-in helpers, which templates can use in addition to ours. */
 const builtInHelpers = ["if", "unless", "each", "with", "lookup", "log"];

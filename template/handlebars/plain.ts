@@ -1,4 +1,4 @@
-import { sliceElements, sortedMapEntries, fieldValue, structTypeOf } from "../functions/index.ts";
+import { fieldValue, sliceElements, sortedMapEntries, structTypeOf } from "../functions/index.ts";
 import { type GoType, type GoValue, goValue, rawOf, Typed, typeOf } from "../gotmpl/index.ts";
 
 // The next two properties are stored on plain values under symbols, which templates cannot see. With a WeakMap, a

@@ -60,9 +60,11 @@ describe("the servers of a backend", () => {
 		adopt([], undefined, false);
 		update([instance(1), instance(2)]);
 		expect(shown()).toEqual(["api1 10.0.0.1", "api2 10.0.0.2", "api3 free"]);
+
 		update([instance(2)]);
 		update([instance(2), instance(3)]);
 		expect(shown()).toEqual(["api1 free", "api2 10.0.0.2", "api3 10.0.0.3"]);
+
 		update([1, 2, 3, 4].map((number) => instance(number)));
 		expect(shown()).toEqual([
 			"api1 10.0.0.1",
@@ -85,6 +87,7 @@ describe("the servers of a backend", () => {
 		expect(first.disableAdding("no")).toBe(false);
 		expect(first.shown()).toEqual(["api1 free", "s 10.0.0.1", "s_n2 10.0.0.2"]);
 		expect(first.status()).toMatchObject({ mode: "slots", reason: "no", mayAdd: false });
+
 		const [section] = parseSections(first.text() ?? "");
 		const second = backend();
 		second.adopt(
@@ -93,6 +96,7 @@ describe("the servers of a backend", () => {
 			true,
 		);
 		second.update([instance(2)]);
+
 		expect(second.shown()).toEqual(["api1 free", "s free", "s_n2 10.0.0.2"]);
 	});
 

@@ -32,6 +32,7 @@ async function followResponses(
 ) {
 	const left = [...replies];
 	let asked = 0;
+
 	const server: Server = createServer((_request, response) => {
 		asked++;
 		const next = left.shift();
@@ -42,6 +43,7 @@ async function followResponses(
 			response.end(JSON.stringify(Array.from({ length: next.count }, () => entry)));
 		}
 	});
+
 	await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
 	const client = createClient({ address: `127.0.0.1:${(server.address() as AddressInfo).port}` });
 	const clock = new FakeClock();
@@ -62,6 +64,7 @@ async function followResponses(
 		onError: (message) => message !== undefined && told.push("error"),
 		onHeld: () => told.push("held"),
 	});
+
 	open.push(
 		() => new Promise((resolve) => server.close(resolve)),
 		() => server.closeAllConnections(),
@@ -71,11 +74,13 @@ async function followResponses(
 			await following;
 		},
 	);
+
 	// The last query never gets a response.
 	while (asked <= replies.length) {
 		await new Promise((resolve) => setTimeout(resolve, 1));
 		clock.advance(100);
 	}
+
 	return { told, clock };
 }
 

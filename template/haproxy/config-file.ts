@@ -2,7 +2,7 @@ import { readFile, stat, unlink } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { writeFileAtomic } from "../../lib/node/index.ts";
 import { textOfBytes } from "../gotmpl/index.ts";
-import { hasSections, parseSections, extractStructure } from "./section.ts";
+import { extractStructure, hasSections, parseSections } from "./section.ts";
 
 /**
  * Tracks the structure of each file that HAProxy has loaded, so that HAProxy is reloaded when the structure changes,

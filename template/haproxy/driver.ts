@@ -2,14 +2,14 @@ import { readFile } from "node:fs/promises";
 import type { Client } from "../../client/index.ts";
 import type { Clock, Random } from "../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
-import { nodeHaproxyClient, formatSocketAddress } from "../../lib/haproxy/index.ts";
+import { formatSocketAddress, nodeHaproxyClient } from "../../lib/haproxy/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { HaproxyBackendConfig, HaproxyConfig } from "../config/index.ts";
 import type { Dependency } from "../dependencies/index.ts";
 import { textOfBytes } from "../gotmpl/index.ts";
-import { parseInfo, parseServers } from "./parse-replies.ts";
 import { followInstances } from "./catalog.ts";
 import { detectFeatures } from "./features.ts";
+import { parseInfo, parseServers } from "./parse-replies.ts";
 import { type AppliedChange, PublishedBackend, type ServerLines } from "./published-backend.ts";
 import { createReloader, type Reloader } from "./reloader.ts";
 import { otherServers, parseSections, type Section } from "./section.ts";
@@ -224,7 +224,8 @@ class BlockDriver implements Driver {
 		if (this.#existingServers !== undefined) return;
 
 		this.#existingServers = this.#readExistingServers();
-		for (const backend of this.#backends.values()) this.#adoptAndFollow(backend, this.#existingServers, this.#abort.signal);
+		for (const backend of this.#backends.values())
+			this.#adoptAndFollow(backend, this.#existingServers, this.#abort.signal);
 
 		this.#runInBackground(
 			this.#existingServers.then(() => {
@@ -261,7 +262,11 @@ class BlockDriver implements Driver {
 	}
 
 	/** Adopts a backend's existing servers, and then watches its service until `signal` is aborted. */
-	#adoptAndFollow(backend: PublishedBackend, existingServers: Promise<ExistingServers> | undefined, signal: AbortSignal): void {
+	#adoptAndFollow(
+		backend: PublishedBackend,
+		existingServers: Promise<ExistingServers> | undefined,
+		signal: AbortSignal,
+	): void {
 		const { name } = backend.config;
 		this.#runInBackground(
 			Promise.resolve(existingServers).then((found) => {

@@ -40,9 +40,11 @@ describe("the instances of a backend", () => {
 			"é".repeat(200),
 		];
 		const labels = selectInstances(ids.map((id) => record(id))).instances.map(({ label }) => label);
+
 		expect(new Set(labels).size).toBe(ids.length);
 		for (const label of labels) expect(label).toMatch(/^[A-Za-z0-9_.:-]{1,120}$/);
 		expect(labels[0]).toBe("web-1");
+
 		// Each instance gets the same label on its own and in a different order.
 		for (const [at, id] of [...ids.entries()].reverse())
 			expect(selectInstances([record(id)]).instances[0]?.label).toBe(labels[at]);

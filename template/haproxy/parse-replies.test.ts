@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { isSuccessReply, parseBackends, parseInfo, parseServers } from "./parse-replies.ts";
 import { detectFeatures } from "./features.ts";
+import { isSuccessReply, parseBackends, parseInfo, parseServers } from "./parse-replies.ts";
 
 /** Replies recorded from HAProxy 2.4.0, 2.5.0, 2.6.12, 3.0.0 and 3.2.0. Unused lines of `show info` are omitted. */
 const header =
@@ -49,12 +49,14 @@ describe("Runtime API replies", () => {
 				initialWeight: 0,
 			},
 		]);
+
 		// The flag 4 only means that the configuration file had disabled the server.
 		expect(servers.get("empty")).toMatchObject([{ state: "ready", checks: "off" }]);
 		const turned = states
 			.split("\n")
 			.map((line) => (/^(# be_id|\d+ \S)/.test(line) ? line.replace(/^(# )?(.*) (\S+)$/, "$1$3 $2") : line))
 			.join("\n");
+
 		expect(parseServers(turned)).toEqual(servers);
 	});
 

@@ -144,7 +144,8 @@ export class PublishedBackend {
 
 		const { mayAdd } = this.wanted.status();
 		const previous = this.#goal;
-		if (previous !== undefined && previous.mayAdd === mayAdd && areServersEqual(previous.servers, servers)) return false;
+		if (previous !== undefined && previous.mayAdd === mayAdd && areServersEqual(previous.servers, servers))
+			return false;
 
 		const options = parseServerOptions(this.config.serverLine);
 		this.#goal = { servers, mayAdd, options, generation: (previous?.generation ?? 0) + 1 };
@@ -159,7 +160,8 @@ export class PublishedBackend {
 	 */
 	applied(socket: string, generation: number): boolean {
 		const { clock } = this.#options;
-		if (this.#goal?.generation !== generation || !this.#pendingSockets.delete(socket) || this.#pendingSockets.size > 0) return false;
+		if (this.#goal?.generation !== generation || !this.#pendingSockets.delete(socket) || this.#pendingSockets.size > 0)
+			return false;
 
 		this.#appliedAtMs = clock.nowMs();
 		this.#propagation.observe((clock.monotonicMs() - this.#changedAtMs) / 1000);

@@ -165,6 +165,7 @@ describe("plan", () => {
 			...{ servers, canAdd: false, checked: true, agentChecked: false },
 			staticWeights: true,
 		});
+
 		expect(weights).toEqual(["c weight 2"]);
 		expect(steps.map((step) => formatStepCommand("api", step, () => ""))).toEqual([
 			"set server api/b state ready",

@@ -70,7 +70,9 @@ export function plan(running: readonly RunningServer[], goal: Goal): Plan {
 	const removable = running.filter(({ name }) => !wantedNames.has(name));
 	for (const current of removable) planStop(current, "maint", deactivating);
 
-	const steps = goal.holdsRequests ? withoutOverlap(activating, deactivating, running, goal) : [...activating, ...deactivating];
+	const steps = goal.holdsRequests
+		? withoutOverlap(activating, deactivating, running, goal)
+		: [...activating, ...deactivating];
 	return { steps, missing, weights, removable: removable.map(({ name }) => name) };
 }
 

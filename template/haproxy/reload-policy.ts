@@ -33,7 +33,10 @@ const retryDelay = { firstMs: 10_000, maxMs: 600_000 };
  * Creates the reload policy. `onStillMissing` is called with the items that the new process is missing as well. They
  * trigger no more reloads.
  */
-export function createReloadPolicy(clock: Clock, onStillMissing: (socket: string, lacking: readonly string[]) => void): ReloadPolicy {
+export function createReloadPolicy(
+	clock: Clock,
+	onStillMissing: (socket: string, lacking: readonly string[]) => void,
+): ReloadPolicy {
 	const attempts = new Map<string, Attempt>();
 	const unfixableBySocket = new Map<string, Set<string>>();
 

@@ -60,15 +60,18 @@ async function conversation(send: (command: string) => Promise<string>) {
 	const told: string[] = [];
 	let open = 0;
 	const goals = new Map<string, BackendGoal>();
+
 	const want = (rr: readonly Server[], src: readonly Server[], generation: number) => {
 		goals.set("rr", { servers: rr, mayAdd: true, options, generation });
 		goals.set("src", { servers: src, mayAdd: false, options: plain, generation });
 	};
+
 	want(
 		[server("a", 9004, { weight: 7 }), server("b", 9005)],
 		[server("s1", 9001), server("s2", 9002, { state: "drain" })],
 		1,
 	);
+
 	const target = createTarget({
 		...{ socket: "s", clock, log: silentLogger, pollMs: 1_000, canReload: true, goals: () => goals },
 		async ask(command) {
@@ -88,12 +91,14 @@ async function conversation(send: (command: string) => Promise<string>) {
 		onFailed: () => {},
 		onLacking: (lacking) => told.push(`lacks ${lacking.join()}`),
 	});
+
 	const idle = async () => {
 		for (let quiet = 0; quiet < 20; quiet++) {
 			await new Promise((resolve) => setImmediate(resolve));
 			if (open > 0) quiet = 0;
 		}
 	};
+
 	target.start();
 	await idle();
 	want([server("a", 9004, { weight: 7 })], [server("s1", 9001, { state: "maint" }), server("s2", 9002)], 2);
@@ -101,6 +106,7 @@ async function conversation(send: (command: string) => Promise<string>) {
 	await idle();
 	clock.advance(1_000);
 	await idle();
+
 	const { error } = target.status();
 	await target.close();
 	return { exchanges, told, error };
@@ -112,6 +118,7 @@ if (recorded !== undefined) {
 		const place = mkdtempSync(join(tmpdir(), "haproxy-record-"));
 		const socket = join(place, "s");
 		writeFileSync(join(place, "haproxy.cfg"), config(socket));
+
 		const program = spawn(recorded, ["-db", "-f", join(place, "haproxy.cfg")], { stdio: "inherit" });
 		try {
 			while (!existsSync(socket)) await new Promise((resolve) => setTimeout(resolve, 20));
@@ -162,15 +169,18 @@ describe.each(readdirSync(dir).map((name) => name.replace(".json", "")))(
 			} = await conversation((command) => nodeHaproxyClient.ask({ path: socket }, command, 5_000));
 			expect(now).toEqual(exchanges);
 			expect(error).toBeUndefined();
+
 			const adds = !version.startsWith("2.4.");
 			expect(told).toEqual(
 				adds
 					? ["adds servers", "rr is at 1", "lacks src/s1 weight 1", "rr is at 2", "src is at 2"]
 					: ["has slots", "lacks rr/b,src/s1 weight 1", "rr is at 2", "src is at 2"],
 			);
+
 			const commands = now.map(({ command }) => command);
 			expect(commands).toContain("set server src/s2 state ready");
 			expect(commands).toContain("set server src/old state maint");
+
 			if (adds) expect(commands).toContain("enable agent rr/b");
 		});
 	},

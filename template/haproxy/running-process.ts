@@ -1,7 +1,7 @@
 import type { Clock } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
+import { detectFeatures, type Features } from "./features.ts";
 import { type ProcessInfo, parseBackends, parseInfo, parseServers } from "./parse-replies.ts";
-import { type Features, detectFeatures } from "./features.ts";
 import type { RunningServer } from "./server.ts";
 
 /**

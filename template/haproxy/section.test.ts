@@ -1,13 +1,13 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
-	hasSections,
+	extractStructure,
 	freeSlotAddress,
+	hasSections,
 	otherServers,
 	parseSections,
 	type Section,
 	sectionText,
-	extractStructure,
 } from "./section.ts";
 import type { Server } from "./server.ts";
 
@@ -21,7 +21,11 @@ const server: fc.Arbitrary<Server> = fc
 	})
 	// In a file, a draining server has weight 0, and a free slot has the address `freeSlotAddress`.
 	.map((one) =>
-		one.state === "drain" ? { ...one, weight: 0 } : one.state === "maint" ? { ...one, weight: 1, ...freeSlotAddress } : one,
+		one.state === "drain"
+			? { ...one, weight: 0 }
+			: one.state === "maint"
+				? { ...one, weight: 1, ...freeSlotAddress }
+				: one,
 	);
 const section: fc.Arbitrary<Section> = fc.record({
 	backend: fc.stringMatching(/^[A-Za-z0-9_.:-]{1,12}$/),
@@ -53,7 +57,9 @@ describe("server lines in HAProxy's file", () => {
 				expect(extractStructure(file([{ ...one, servers }]))).toBe(extractStructure(file([one])));
 				expect(extractStructure(file([{ ...one, slots: one.slots + 1 }]))).not.toBe(extractStructure(file([one])));
 				expect(extractStructure(file([{ ...one, options: "ssl" }]))).not.toBe(extractStructure(file([one])));
-				expect(extractStructure(`${file([one])}\tserver x 10.0.0.1:80 weight 1\n`)).not.toBe(extractStructure(file([one])));
+				expect(extractStructure(`${file([one])}\tserver x 10.0.0.1:80 weight 1\n`)).not.toBe(
+					extractStructure(file([one])),
+				);
 			}),
 		);
 	});
@@ -73,6 +79,7 @@ ${ours}
 frontend http
 	server y 10.0.0.9:80
 `;
+
 		expect(otherServers(text)).toEqual(new Map([["api", new Set(["sorry", "t1", "t2", "u4", "u5"])]]));
 	});
 

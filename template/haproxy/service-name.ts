@@ -26,7 +26,8 @@ export function instancesDependency(service: string): Dependency {
 	const text = `${service}|any`;
 	const [, name = "", datacenter] = /^([^@~]*)(?:@([\w.-]+))?/.exec(service) ?? [];
 	const hasStandardSyntax = isServiceText(text);
-	if ((hasStandardSyntax && !name.includes(".")) || name === "" || service.includes("|")) return serviceDependency(text);
+	if ((hasStandardSyntax && !name.includes(".")) || name === "" || service.includes("|"))
+		return serviceDependency(text);
 
 	const fallback = hasStandardSyntax ? serviceDependency(text) : namedServiceDependency(`any|${service}`);
 	const serviceList = servicesDependency(datacenter === undefined ? "" : `@${datacenter}`);

@@ -19,6 +19,7 @@ function startTestTarget(model: Model = createModel(), slowsDown = false) {
 	const lines: string[] = [];
 	let reachable = true;
 	if (model.backends.size === 0) model.backends.set("api", []);
+
 	const target = createTarget({
 		socket: "s",
 		clock,
@@ -38,8 +39,10 @@ function startTestTarget(model: Model = createModel(), slowsDown = false) {
 		canReload: true,
 		onLacking: (lacking) => told.push(`lacking ${lacking.join()}`),
 	});
+
 	target.start();
 	let generation = 0;
+
 	/** Completes all pending work, then lets `ms` pass. */
 	const pass = async (ms = 0) => {
 		for (let step = 0; step < 20; step++) await new Promise((resolve) => setImmediate(resolve));
@@ -48,6 +51,7 @@ function startTestTarget(model: Model = createModel(), slowsDown = false) {
 			for (let step = 0; step < 20; step++) await new Promise((resolve) => setImmediate(resolve));
 		}
 	};
+
 	return {
 		clock,
 		model,
@@ -74,9 +78,11 @@ describe("a HAProxy whose servers are kept equal to the goals", () => {
 		await want([a, b]);
 		expect(servers()).toEqual(["a ready", "b ready"]);
 		expect(told).toEqual(["process 100", "applied api 1"]);
+
 		(model.backends.get("api")?.[0] as { connections: number }).connections = 1;
 		await want([b]);
 		expect(servers()).toEqual(["a maint", "b ready"]);
+
 		await pass(3_000);
 		expect(servers()).toEqual(["a maint", "b ready"]);
 		(model.backends.get("api")?.[0] as { connections: number }).connections = 0;
@@ -87,6 +93,7 @@ describe("a HAProxy whose servers are kept equal to the goals", () => {
 			"enable health api/a",
 			"set server api/a state ready",
 		]);
+
 		await target.close();
 	});
 
@@ -165,13 +172,16 @@ describe("a HAProxy whose servers are kept equal to the goals", () => {
 		]);
 		model.backends.set("other", []);
 		await want([a, b], false);
+
 		expect(servers()).toEqual(["a ready", "b ready", "old maint"]);
 		await want([a], true, "other");
 		expect(model.backends.get("other")).toHaveLength(1);
+
 		await pass(1_000);
 		expect(told).toContain("lacking api/a weight 1");
 		expect(target.status().error).toBeUndefined();
 		expect(model.log.filter((command) => command === "set server api/a weight 1")).toHaveLength(1);
+
 		await target.close();
 	});
 

@@ -1,8 +1,8 @@
 import { type Activity, type Clock, pause } from "../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
-import type { ProcessInfo } from "./parse-replies.ts";
 import type { Features } from "./features.ts";
+import type { ProcessInfo } from "./parse-replies.ts";
 import { RunningProcess, type ServersByBackend, startToleranceMs } from "./running-process.ts";
 import { type BackendGoal, TargetBackend } from "./target-backend.ts";
 

@@ -1,4 +1,3 @@
-import { logEvents } from "../../lib/tools/log-events.ts";
 import { pause } from "../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
@@ -8,6 +7,7 @@ import type { EnvironmentFilter } from "../../lib/process/environment.ts";
 import { runCommand } from "../../lib/process/run-command.ts";
 import { commandObstacle, exitAdvice, startFailure, startObstacle } from "../../lib/process/start-failure.ts";
 import { mayMeanStop, SupervisedProgram } from "../../lib/process/supervisor.ts";
+import { logEvents } from "../../lib/tools/log-events.ts";
 import type { ExecConfig } from "../config/index.ts";
 import { formatCommand } from "../report/progress-log.ts";
 

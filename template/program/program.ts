@@ -120,7 +120,11 @@ async function runWithConfig(
  * Runs one session after another, until a session finishes on its own or the kill signal arrives. SIGTERM also stops
  * the program. (consul-template ignores SIGTERM if it has no child, so its containers only stop on SIGKILL.)
  */
-async function supervise(commandLine: CommandLine, initialConfig: RuntimeConfig, secrets: ProcessSecrets): Promise<number> {
+async function supervise(
+	commandLine: CommandLine,
+	initialConfig: RuntimeConfig,
+	secrets: ProcessSecrets,
+): Promise<number> {
 	const { log } = secrets;
 	let config = initialConfig;
 	let session: Session | undefined;

@@ -158,7 +158,9 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 	const connectionVariables = { ...source.variables, ...vaultVariables(config) };
 	const variablesFor: VariablesFor = (filter) => {
 		const variables = Object.entries(visibleVariables(config) as Record<string, string>);
-		return Object.fromEntries(childEnvironment({ variables, added: Object.entries(connectionVariables), filter, globs: "shell" }));
+		return Object.fromEntries(
+			childEnvironment({ variables, added: Object.entries(connectionVariables), filter, globs: "shell" }),
+		);
 	};
 
 	const haproxy = createHaproxyDriver({ config, log, client, checked, times }, variablesFor);
@@ -558,7 +560,10 @@ async function run(session: PreparedSession): Promise<number> {
 }
 
 /** Logs why the runner stopped, and returns the exit status. If there is a supervised program, waits for it to exit. */
-async function resolveExitStatus(end: RunnerEnd, { config, log, runner, program, health, haproxy }: PreparedSession): Promise<number> {
+async function resolveExitStatus(
+	end: RunnerEnd,
+	{ config, log, runner, program, health, haproxy }: PreparedSession,
+): Promise<number> {
 	if (end.kind === "expired") {
 		const waits = runner.report().flatMap((report) => report.waits);
 		for (const line of waitLines(waits, (id) => reasonFor(id, health, haproxy))) log.error(line);

@@ -187,7 +187,9 @@ async function readExisting(destination: string): Promise<(ExistingFile & { read
 		// report the exact reason.
 		if (errorCode(error) === "ENOENT" || errorCode(error) === "ENOTDIR") return undefined;
 		if (error instanceof DiscoError) throw error;
-		throw new DiscoError("DESTINATION_UNWRITABLE", `cannot read ${destination}: ${describeFileError(error)}`, { cause: error });
+		throw new DiscoError("DESTINATION_UNWRITABLE", `cannot read ${destination}: ${describeFileError(error)}`, {
+			cause: error,
+		});
 	}
 }
 

@@ -24,6 +24,7 @@ async function rendered(text: string, due: () => boolean) {
 		log: silentLogger,
 		compat: false,
 	});
+
 	const pacer = {
 		due,
 		rest: () => {
@@ -31,11 +32,13 @@ async function rendered(text: string, due: () => boolean) {
 			return Promise.resolve();
 		},
 	};
+
 	const { result } = await template.recorder.render(
 		() => undefined,
 		() => template.render(null, pacer),
 	);
 	if ("failed" in result) throw result.failed;
+
 	return { text: result.text, pieces };
 }
 
@@ -99,6 +102,7 @@ it("repeats an iteration only if a field that it reads has changed, or if it exe
 		},
 	};
 	const Items = [counted, { Name: "b" }];
+
 	const render = async (data: object) => {
 		const execute = () => template.render(go.goPointer(whole, data), { due: () => false, rest: async () => {} });
 		return [(await template.recorder.render(() => undefined, execute)).result, reads];

@@ -50,7 +50,9 @@ export async function loadGoTemplate(
 	}
 
 	const shared = partials.filter((partial) => !broken.has(partial.name));
-	const parsed = withErrorPrefix(`${name}: parse`, "TEMPLATE_PARSE", () => parse({ ...syntax, name: "", text, shared }));
+	const parsed = withErrorPrefix(`${name}: parse`, "TEMPLATE_PARSE", () =>
+		parse({ ...syntax, name: "", text, shared }),
+	);
 	const onCall = (offset: number, source: Source | undefined) =>
 		recorder.called(source === undefined ? offset : { offset, source: source as Partial });
 	const options = {

@@ -81,7 +81,9 @@ async function readRecord(recordPath: string): Promise<readonly string[]> {
 		text = await readFile(recordPath, "utf8");
 	} catch (error) {
 		if (errorCode(error) === "ENOENT" || errorCode(error) === "ENOTDIR") return [];
-		throw new DiscoError("DESTINATION_UNWRITABLE", `cannot read ${recordPath}: ${errorMessage(error)}`, { cause: error });
+		throw new DiscoError("DESTINATION_UNWRITABLE", `cannot read ${recordPath}: ${errorMessage(error)}`, {
+			cause: error,
+		});
 	}
 
 	try {

@@ -1,5 +1,5 @@
 import { readBytesSync } from "../../lib/node/read-text.ts";
-import { decodeText, utf16Order, stripByteOrderMark } from "../../lib/text/index.ts";
+import { decodeText, stripByteOrderMark, utf16Order } from "../../lib/text/index.ts";
 import { textOfBytes } from "../gotmpl/index.ts";
 
 /** The maximum size of a source. Larger files are probably logs or data that were specified by mistake. */

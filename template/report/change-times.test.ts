@@ -12,6 +12,7 @@ function setUp() {
 	const clock = new FakeClock();
 	const times = new ChangeTimes(clock);
 	const written = { changed: true, during: () => {} };
+
 	const template: RunnerTemplate = {
 		template: { name: "a", text: "", execute: () => ({ used: [web, key], missing: [], result: { text: "" } }) },
 		errorFatal: false,
@@ -22,6 +23,7 @@ function setUp() {
 		},
 		runCommand: async () => clock.advance(7),
 	};
+
 	const measured = times.measured(template, "/etc/a");
 	const render = async () => {
 		clock.advance(2);
@@ -29,6 +31,7 @@ function setUp() {
 		await measured.write("");
 		await measured.runCommand();
 	};
+
 	return { clock, times, written, render };
 }
 
@@ -38,9 +41,11 @@ it("measures changes of services after the first rendering", async () => {
 	times.received(key.id, 11);
 	await render();
 	expect(times.log.changes).toEqual([]);
+
 	times.received(web.id, 12);
 	times.received(key.id, 13);
 	await render();
+
 	const [change, ...others] = times.log.changes;
 	expect(others).toEqual([]);
 	expect(change).toMatchObject({ Service: "web", Target: "/etc/a", Since: 10, Index: 12 });
@@ -48,12 +53,14 @@ it("measures changes of services after the first rendering", async () => {
 		["render", 7_000],
 		["command", 7_000],
 	]);
+
 	written.changed = false;
 	times.received(web.id, 14);
 	await render();
 	written.changed = true;
 	times.received(web.id, 16);
 	await render();
+
 	expect(times.log.changes.map(({ Since, Index }) => [Since, Index])).toEqual([
 		[10, 12],
 		[14, 16],

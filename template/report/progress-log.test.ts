@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { createLogger } from "../../lib/log/index.ts";
-import { logRendered, formatCommand } from "./progress-log.ts";
+import { formatCommand, logRendered } from "./progress-log.ts";
 
 it("logs a line for each file, and one line for many files", () => {
 	const lines: string[] = [];

@@ -1,6 +1,6 @@
 import { flagsHelp, parseFlags } from "../../lib/options/flags.ts";
 import { parseListenAddress } from "../config/index.ts";
-import { type Status, formatStatus } from "./status.ts";
+import { formatStatus, type Status } from "./status.ts";
 
 /** The timeout for the running program's response. */
 const responseTimeoutMs = 5_000;

@@ -1,6 +1,6 @@
 import type { RouteReport, ToolProblem } from "../../lib/api/index.ts";
 import type { Expiry } from "../../lib/secrets/vault.ts";
-import { type HaproxyStatus, formatHaproxyStatus } from "../haproxy/index.ts";
+import { formatHaproxyStatus, type HaproxyStatus } from "../haproxy/index.ts";
 import type { TemplateReport } from "../runner/index.ts";
 import type { Reason } from "./reasons.ts";
 import type { FailingWatch } from "./watch-health.ts";

@@ -1,4 +1,4 @@
-import { absentReason, noResponseReason, type Reason, classifyReadError } from "./reasons.ts";
+import { absentReason, classifyReadError, noResponseReason, type Reason } from "./reasons.ts";
 
 /** A watch whose last read failed. */
 export interface FailingWatch {

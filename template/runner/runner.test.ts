@@ -16,6 +16,7 @@ function world(options: Partial<RunnerSettings> = {}) {
 	const watched = new Set<string>();
 	const log: string[] = [];
 	const files = new Map<string, string>();
+
 	const template = (
 		name: string,
 		read: (key: (id: string) => string) => string,
@@ -29,6 +30,7 @@ function world(options: Partial<RunnerSettings> = {}) {
 				execute: (lookup: Lookup) => {
 					const used: Dependency[] = [];
 					const missing: Dependency[] = [];
+
 					const key = (id: string) => {
 						const asked = dependency(id);
 						used.push(asked);
@@ -36,6 +38,7 @@ function world(options: Partial<RunnerSettings> = {}) {
 						if (found === undefined) missing.push(asked);
 						return String(found?.value ?? "");
 					};
+
 					try {
 						return { result: { text: read(key) }, used, missing };
 					} catch (error) {
@@ -56,6 +59,7 @@ function world(options: Partial<RunnerSettings> = {}) {
 		};
 		return spec;
 	};
+
 	const start = (templates: readonly RunnerTemplate[]) => {
 		const runner = createRunner({
 			clock,
@@ -87,16 +91,20 @@ function world(options: Partial<RunnerSettings> = {}) {
 			...options,
 		});
 		let end: RunnerEnd | undefined;
+
 		void runner.run().then((how) => {
 			end = how;
 		});
+
 		const give = async (...data: readonly (readonly [string, unknown])[]) => {
 			for (const [id, value] of data) runner.received(id, value);
 			await clock.advanceAsync(1);
 			await settle();
 		};
+
 		return { runner, give, end: () => end };
 	};
+
 	return { clock, watched, log, files, template, start };
 }
 
@@ -140,6 +148,7 @@ describe("passes", () => {
 				snapshot: () => new Promise((resolve) => readings.push(resolve)),
 			}),
 		]);
+
 		const read = async (a: string, b: string) => {
 			readings.shift()?.(
 				new Map([
@@ -149,6 +158,7 @@ describe("passes", () => {
 			);
 			await settle();
 		};
+
 		await give(["a", "1"], ["b", "1"]);
 		await give(["a", "2"], ["b", "2"]);
 		await read("1", "1");
@@ -186,6 +196,7 @@ describe("passes", () => {
 		const { template, start, files } = world();
 		let goOn: (() => void) | undefined;
 		const slow = template("t", () => "");
+
 		const execute = async (lookup: Lookup) => {
 			const used = [dependency("a"), dependency("b")];
 			const missing = used.filter((one) => lookup(one) === undefined);
@@ -197,12 +208,14 @@ describe("passes", () => {
 			}
 			return { used, missing, result: { text: `${String(first)}${String(lookup(dependency("b"))?.value)}` } };
 		};
+
 		const { give } = start([{ ...slow, template: { ...slow.template, execute } }]);
 		await give(["a", "1"], ["b", "1"]);
 		await give(["a", "2"], ["b", "2"]);
 		goOn?.();
 		await give();
 		expect(files.get("t")).toBe("11");
+
 		goOn?.();
 		await give();
 		expect(files.get("t")).toBe("22");
@@ -219,6 +232,7 @@ describe("passes", () => {
 			snapshot: async () => new Map(now),
 			write: async (text) => ({ changed: writes.push(text) > 0 }),
 		});
+
 		const execute = async (lookup: Lookup) => {
 			const used = [dependency("a"), dependency("b")];
 			const missing = used.filter((one) => lookup(one) === undefined);
@@ -230,6 +244,7 @@ describe("passes", () => {
 			}
 			return { used, missing, result: { text } };
 		};
+
 		const { give } = start([{ ...pair, template: { ...pair.template, execute } }]);
 		const change = (value: string) => now.set("a", value).set("b", value);
 		change("1");
@@ -243,6 +258,7 @@ describe("passes", () => {
 		await give();
 		goOn?.();
 		await settle();
+
 		expect(writes).toEqual(["11", "22"]);
 	});
 
@@ -333,9 +349,11 @@ describe("failures", () => {
 			}),
 			template("t", () => "2"),
 		]);
+
 		await give(["a", "wrong"]);
 		expect(files.get("t")).toBe("2");
 		expect(log).toContain("error bad data");
+
 		await give(["a", "good"]);
 		expect(files.get("bad")).toBe("fine");
 		expect(end()).toBeUndefined();
@@ -422,11 +440,13 @@ describe("data that is too old", () => {
 		runner.confirmed("a", false);
 		await clock.advanceAsync(900);
 		runner.confirmed("a", false);
+
 		expect(log).toEqual([]);
 		await clock.advanceAsync(200);
 		expect(log).toEqual(["t is stale"]);
 		expect(runner.report().map(({ state }) => state)).toEqual(["stale", "rendered"]);
 		expect(files.get("t")).toBe("1");
+
 		runner.confirmed("a", true);
 		expect(log).toEqual(["t is stale", "t is fresh"]);
 		expect(runner.report()[0]?.state).toBe("rendered");

@@ -9,11 +9,13 @@ it("is busy while first reads wait for their turn, and for a moment after the la
 	const reads = Array.from({ length: 66 }, () =>
 		order.first(() => new Promise<void>((resolve) => void responses.push(resolve))),
 	);
+
 	await settle();
 	expect([responses.length, order.isBusy()]).toEqual([64, true]);
 	for (const response of responses.splice(0, 2)) response();
 	await settle();
 	expect([responses.length, order.isBusy()]).toEqual([64, true]);
+
 	clock.advance(50);
 	expect(order.isBusy()).toBe(false);
 	for (const response of responses) response();

@@ -62,7 +62,8 @@ export function createStartOrder(clock: Clock): StartOrder {
 	return {
 		async first(read, joined = false) {
 			if (joined) lastBeganAtMs = clock.monotonicMs();
-			else if (running >= initialReadsMax && !closed) await new Promise<void>((resolve) => queuedInitialReads.push(resolve));
+			else if (running >= initialReadsMax && !closed)
+				await new Promise<void>((resolve) => queuedInitialReads.push(resolve));
 
 			running++;
 			try {

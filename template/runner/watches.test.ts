@@ -9,6 +9,7 @@ function world(more: Partial<WatchSettings> = {}) {
 	const log: string[] = [];
 	const reads: { readonly options: FetchOptions; answer(fetched: Fetched): void }[] = [];
 	const dependency: Dependency = { id: "a", fetch: () => Promise.reject(new Error("not asked")) };
+
 	const watches = createWatches({
 		clock,
 		random: { next: () => 1, bytes: () => new Uint8Array() },
@@ -31,11 +32,13 @@ function world(more: Partial<WatchSettings> = {}) {
 		onFailed: () => {},
 		...more,
 	});
+
 	const end = async () => {
 		const closed = watches.close();
 		for (const { answer } of reads) answer({ value: 0, index: 1, lastContactMs: 0 });
 		await closed;
 	};
+
 	return { clock, log, reads, dependency, watches, end };
 }
 
@@ -58,10 +61,12 @@ describe("a watch", () => {
 		reads[0]?.answer({ value: 1, index: 7, lastContactMs: 0 });
 		await settle();
 		await clock.advanceAsync(200);
+
 		expect(reads.map(({ options }) => options.index)).toEqual([0, 7]);
 		// The longest that a blocking read can take: its wait time, plus a sixteenth of that, plus the client's 15 s.
 		await clock.advanceAsync(78_000);
 		expect(log).toEqual(["answer", "value 1"]);
+
 		await clock.advanceAsync(30_000);
 		expect(log).toEqual(["answer", "value 1", "a hung"]);
 		expect(reads.map(({ options }) => [options.index, options.signal.aborted])).toEqual([
@@ -69,6 +74,7 @@ describe("a watch", () => {
 			[7, true],
 			[0, false],
 		]);
+
 		reads[2]?.answer({ value: 2, index: 9, lastContactMs: 0 });
 		await settle();
 		// A late response to the hung read is ignored.
@@ -76,6 +82,7 @@ describe("a watch", () => {
 		await settle();
 		expect(log.slice(3)).toEqual(["answer", "value 2"]);
 		expect(watches.size()).toBe(1);
+
 		await end();
 	});
 

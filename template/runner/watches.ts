@@ -188,7 +188,8 @@ async function runWatch(
 			return response;
 		};
 		const isJoined = settings.joinsKeys && dependency.key !== undefined;
-		const readInOrder = (query: Query) => (query.index > 0 ? readNow(query) : order.first(() => readNow(query), isJoined));
+		const readInOrder = (query: Query) =>
+			query.index > 0 ? readNow(query) : order.first(() => readNow(query), isJoined);
 
 		const responses = watch(readInOrder, {
 			clock,

@@ -97,7 +97,10 @@ export function createEtcdClient(options: ClientOptions): Client {
 		}
 	}
 
-	async function readPairs(ranges: readonly Range[], options: ReadOptions = {}): Promise<ReadResult<readonly KvPair[]>> {
+	async function readPairs(
+		ranges: readonly Range[],
+		options: ReadOptions = {},
+	): Promise<ReadResult<readonly KvPair[]>> {
 		if (options.datacenter !== undefined) throw keysOnlyError(`datacenter "${options.datacenter}"`);
 		const { index = 0, waitMs = waitMsDefault, signal } = options;
 		if (index > 0) await waitForChange(ranges, index, waitMs, signal);
@@ -133,7 +136,9 @@ export function createEtcdClient(options: ClientOptions): Client {
 		async kv(operations) {
 			const { value } = await readPairs(operations.flatMap(({ key }) => keyRanges(key, false)));
 			const present = new Set(value.map(({ Key }) => Key));
-			const mismatchIndex = operations.findIndex(({ verb, key }) => present.has(withoutLeadingSlash(key)) !== (verb === "get"));
+			const mismatchIndex = operations.findIndex(
+				({ verb, key }) => present.has(withoutLeadingSlash(key)) !== (verb === "get"),
+			);
 			if (mismatchIndex < 0) return { committed: true, pairs: value };
 			return { committed: false, errors: [{ OpIndex: mismatchIndex, What: "a key was created or deleted" }] };
 		},

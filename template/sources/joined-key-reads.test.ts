@@ -19,20 +19,24 @@ function world({ missing = [] as readonly string[], txn = undefined as Txn | und
 		ModifyIndex: 10 + Number(key),
 	});
 	const headers = { knownLeader: true, lastContactMs: 5 };
+
 	const single: Get = async (key, options) => {
 		requests.push(key);
 		if (options?.signal?.aborted === true) throw new DiscoError("REQUEST_ABORTED", "cancelled");
 		const value = missing.includes(key) ? undefined : pair(key);
 		return { ...headers, value, index: value?.ModifyIndex ?? 999 };
 	};
+
 	const together: Txn = async (keys, options) => {
 		requests.push(`${options?.consistency} ${keys.length}`);
 		const errors = keys.flatMap((key, OpIndex) => (missing.includes(key) ? [{ OpIndex, What: "doesn't exist" }] : []));
 		if (errors.length > 0) return { ...headers, index: 0, value: { committed: false, errors } };
 		return { ...headers, index: 0, value: { committed: true, pairs: keys.map(pair) } };
 	};
+
 	const client = { kv: { get: single }, txn: { get: txn ?? together } } as unknown as Client;
 	const get = joinKeyReads(client, clock);
+
 	const readAll = async (count: number, signal = new AbortController().signal) => {
 		const responses = Promise.allSettled(
 			Array.from({ length: count }, (_, key) => get(String(key), { consistency: "stale", signal })),
@@ -43,6 +47,7 @@ function world({ missing = [] as readonly string[], txn = undefined as Txn | und
 			response.status === "fulfilled" ? response.value.index : response.reason.code,
 		);
 	};
+
 	return { get, requests, readAll };
 }
 

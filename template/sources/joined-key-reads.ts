@@ -1,7 +1,7 @@
 import { type Client, cleanKey, isClientError } from "../../client/index.ts";
 import type { KvPair } from "../../lib/api/index.ts";
 import type { Clock } from "../../lib/env/index.ts";
-import { joinReads, type JoinedReadResult } from "./joined-reads.ts";
+import { type JoinedReadResult, joinReads } from "./joined-reads.ts";
 
 type Get = Client["kv"]["get"];
 type Response = Awaited<ReturnType<Get>>;

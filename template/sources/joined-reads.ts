@@ -17,7 +17,10 @@ interface JoinSettings<Options, Reply> {
 	readonly groupOf: (options: Options) => string | undefined;
 	readonly readAlone: (name: string, options: Options) => Promise<Reply>;
 	/** Returns undefined if the agent, or a proxy in front of it, does not support such requests. */
-	readonly readTogether: (names: readonly string[], options: Options) => Promise<readonly JoinedReadResult<Reply>[] | undefined>;
+	readonly readTogether: (
+		names: readonly string[],
+		options: Options,
+	) => Promise<readonly JoinedReadResult<Reply>[] | undefined>;
 }
 
 interface PendingRead<Options, Result> {

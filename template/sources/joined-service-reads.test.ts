@@ -13,10 +13,12 @@ function world(isConsul = false) {
 	const clock = new FakeClock();
 	const headers = { knownLeader: true, lastContactMs: 5 };
 	const instancesOf = (name: string) => [{ Service: { Service: name } } as ServiceEntry];
+
 	const service: Service = async (name, options) => {
 		requests.push(name);
 		return { ...headers, value: instancesOf(name), index: options?.index ?? Number(name) };
 	};
+
 	const services: Services = async (names, { passing, datacenter } = {}) => {
 		requests.push(`${names.length} ${passing} ${datacenter}`);
 		if (isConsul) throw new HttpStatusError(404, "Invalid URL path", "not found");
@@ -28,6 +30,7 @@ function world(isConsul = false) {
 		}));
 		return { ...headers, filteredByAcls: true, index: 0, value };
 	};
+
 	const read = joinServiceReads({ health: { service, services } } as unknown as Client, clock);
 	const readAll = async (count: number, options: Parameters<Service>[1]) => {
 		const responses = Promise.all(Array.from({ length: count }, (_, name) => read(String(name), options)));
@@ -35,6 +38,7 @@ function world(isConsul = false) {
 		await clock.advanceAsync(0);
 		return responses;
 	};
+
 	return { requests, readAll };
 }
 

@@ -43,7 +43,8 @@ export function nomadReader(layer: NomadLayer, variables: Variables, compat: boo
 		if (isMissing || (status === 403 && compat && path === "/v1/vars")) return { ...meta, value: undefined };
 
 		const summary = `Nomad returned ${status} for GET ${path}`;
-		if (status === 403) throw new DiscoError("READ_DENIED", `${summary}: ${text.trim().slice(0, 200)}; check NOMAD_TOKEN`);
+		if (status === 403)
+			throw new DiscoError("READ_DENIED", `${summary}: ${text.trim().slice(0, 200)}; check NOMAD_TOKEN`);
 		if (status !== 200) throw new DiscoError("NOMAD_STATUS", `${summary}: ${text.trim().slice(0, 1000)}`);
 
 		try {

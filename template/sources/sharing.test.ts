@@ -8,6 +8,7 @@ import { createSharing } from "./sharing.ts";
 it("uses one session to lead all templates", async () => {
 	const sessions: string[] = [];
 	const locks = new Map<string, string | undefined>();
+
 	const client = {
 		session: {
 			create: async () => `s${sessions.push("created")}`,
@@ -24,6 +25,7 @@ it("uses one session to lead all templates", async () => {
 			put: async (key: string, _: string, { acquire }: { acquire: string }) => locks.set(key, acquire).has(key),
 		},
 	} as unknown as Client;
+
 	const destinations = ["a", "b", "c"];
 	const sharing = createSharing({
 		client,
@@ -36,9 +38,11 @@ it("uses one session to lead all templates", async () => {
 		onData: () => {},
 		onLead: () => {},
 	});
+
 	sharing.start();
 	await settle();
 	expect(destinations.map((_, position) => sharing.leads(position))).toEqual([true, true, true]);
 	expect(sessions).toHaveLength(1);
+
 	await sharing.close();
 });

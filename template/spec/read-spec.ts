@@ -83,7 +83,8 @@ export async function readSpec(path: string): Promise<readonly SpecCase[]> {
 			(where: string): ErrorFactory =>
 			(reason) =>
 				invalid(`${where}: ${reason}`);
-		const name = parseString(member(given, "name"), "name", invalidAt(`case ${position + 1}`)) ?? `case ${position + 1}`;
+		const name =
+			parseString(member(given, "name"), "name", invalidAt(`case ${position + 1}`)) ?? `case ${position + 1}`;
 		const invalidInCase = invalidAt(name);
 		rejectUnknownKeys(given.value, caseKeys, invalidInCase);
 
@@ -96,7 +97,10 @@ export async function readSpec(path: string): Promise<readonly SpecCase[]> {
 				...parseStringMap(member(top, "environment"), "environment", invalidInCase),
 				...parseStringMap(member(given, "environment"), "environment", invalidInCase),
 			},
-			nowMs: parseSpecTime(parseString(inherited("time"), "time", invalidInCase) ?? "2000-01-01T00:00:00Z", invalidInCase),
+			nowMs: parseSpecTime(
+				parseString(inherited("time"), "time", invalidInCase) ?? "2000-01-01T00:00:00Z",
+				invalidInCase,
+			),
 			expected: parseExpected(given, dir, invalidInCase),
 		});
 	}
@@ -119,7 +123,9 @@ function parseExpected(given: SpecValue, dir: string, invalid: ErrorFactory): Ex
 			: { files: parseStringMap(member(given, "files"), "files", invalid) }),
 		contains: parseStringList(member(given, "contains"), "contains", invalid),
 		error,
-		...(member(given, "waits").value === undefined ? {} : { waits: parseStringList(member(given, "waits"), "waits", invalid) }),
+		...(member(given, "waits").value === undefined
+			? {}
+			: { waits: parseStringList(member(given, "waits"), "waits", invalid) }),
 		check: parseBoolean(member(given, "check").value, "check", invalid),
 	};
 }
@@ -187,7 +193,9 @@ function parseStringMap(given: SpecValue, key: string, invalid: ErrorFactory): R
 	if (given.value === undefined) return {};
 	if (!isMap(given.value)) throw invalid(`${key}: expected a map of strings`);
 	const names = Object.keys(given.value);
-	return Object.fromEntries(names.map((name) => [name, parseString(member(given, name), `${key}: ${name}`, invalid) ?? ""]));
+	return Object.fromEntries(
+		names.map((name) => [name, parseString(member(given, name), `${key}: ${name}`, invalid) ?? ""]),
+	);
 }
 
 function parseStringList(given: SpecValue, key: string, invalid: ErrorFactory): readonly string[] {

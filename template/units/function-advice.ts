@@ -18,6 +18,8 @@ export async function withFunctionAdvice(message: string): Promise<string> {
 	if (Object.hasOwn(notSupported, name)) return `${message}: ${notSupported[name]}`;
 
 	const known = await functionNames();
-	const suggestion = known.find((candidate) => normalizeName(candidate) === normalizeName(name) || candidate === `sprig_${name}`) ?? nearest(name, known);
+	const suggestion =
+		known.find((candidate) => normalizeName(candidate) === normalizeName(name) || candidate === `sprig_${name}`) ??
+		nearest(name, known);
 	return suggestion === undefined ? message : `${message}; did you mean ${suggestion}?`;
 }

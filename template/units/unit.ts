@@ -14,11 +14,11 @@ import type { Leftovers } from "../publish/leftovers.ts";
 import { publicChange } from "../publish/public-change.ts";
 import { type FileCache, type Publication, type PublishedFile, publishFiles } from "../publish/publish.ts";
 import { SecretFiles } from "../publish/secret-files.ts";
-import { wouldChange, type PreparedFile } from "../publish/write-file.ts";
+import { type PreparedFile, wouldChange } from "../publish/write-file.ts";
 import { type BundledFile, bundleText, parseBundle } from "../render/bundle.ts";
 import { checkLimits } from "../render/limits.ts";
 import { createOwnership, type Ownership } from "../render/pruning.ts";
-import { logRendered, formatCommand } from "../report/progress-log.ts";
+import { formatCommand, logRendered } from "../report/progress-log.ts";
 import type { Lookup, Pacer, Rendering, RunnerTemplate, Template } from "../runner/index.ts";
 
 /** The maximum number of diff lines to log for a rejected change. */
@@ -125,7 +125,9 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 	const mark = needsMark ? new PendingMark(markedPath(unit), (message) => deps.log.warn(message)) : undefined;
 
 	/** Compares the new text of each destination with the file that HAProxy has loaded. */
-	async function compareWithLoaded(files: readonly BundledFile[]): Promise<ReadonlyMap<string, "foreign" | "same" | "other">> {
+	async function compareWithLoaded(
+		files: readonly BundledFile[],
+	): Promise<ReadonlyMap<string, "foreign" | "same" | "other">> {
 		const marks = command !== undefined && runsCommands;
 		const comparisons = new Map<string, "foreign" | "same" | "other">();
 		for (const { destination, text } of files) {
@@ -147,7 +149,8 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 
 			try {
 				if (!deps.dry) for (const { destination } of files) await deps.leftovers.remove(destination);
-				if (deps.dry) return { changed: await printDryRun(files.map(toPublishedFile), destinations, owners, secretFiles, deps) };
+				if (deps.dry)
+					return { changed: await printDryRun(files.map(toPublishedFile), destinations, owners, secretFiles, deps) };
 
 				const isPending = lastWrite === undefined && mark?.exists() === true;
 				await claim(owners, destinations);
@@ -270,7 +273,9 @@ function bundleTemplates({ group, members }: Unit): Template {
 
 			const failed = parts.find(({ rendering }) => "failed" in rendering.result)?.rendering.result;
 			const distinct = (list: "used" | "missing") => [
-				...new Map(parts.flatMap(({ rendering }) => rendering[list]).map((dependency) => [dependency.id, dependency])).values(),
+				...new Map(
+					parts.flatMap(({ rendering }) => rendering[list]).map((dependency) => [dependency.id, dependency]),
+				).values(),
 			];
 
 			const files = parts.flatMap(({ rendering, isBundle, destination, member }): readonly BundledFile[] => {

@@ -60,14 +60,17 @@ async function startJudge(host: string, defaultPolicy: "allow" | "deny"): Promis
 			body: JSON.stringify(body),
 			headers: { "X-Consul-Token": token },
 		});
+
 	const created = async (path: string, body: object): Promise<Record<string, string>> => {
 		const response = await send("PUT", path, body);
 		if (!response.ok) throw new Error(`${path}: ${await response.text()}`);
 		return (await response.json()) as Record<string, string>;
 	};
+
 	// Each policy needs a unique name, because Consul caches parsed policies by name and text, and mutates them when it
 	// merges service rules.
 	let number = 0;
+
 	return {
 		async addPolicy(rules) {
 			const response = await send("PUT", "/v1/acl/policy", { Name: `policy-${++number}`, Rules: rules });

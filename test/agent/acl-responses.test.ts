@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { newNetwork } from "../support/addresses.ts";
 import { type Pair, startPair } from "./differential/agents.ts";
 import { Dice } from "./differential/dice.ts";
-import { compareSequence, clearSide } from "./differential/sequence.ts";
+import { clearSide, compareSequence } from "./differential/sequence.ts";
 import { nodes, services } from "./differential/words.ts";
 
 // The real Consul and disco get tokens with the same random policies, and then the same random requests with those
@@ -51,6 +51,7 @@ async function createTokens(pair: Pair, seed: number): Promise<readonly string[]
 	const dice = new Dice(seed);
 	const secrets: string[] = [];
 	const group = ++created;
+
 	for (let number = 0; number < tokenCount; number++) {
 		const id = (kind: number) =>
 			`${String(group).padStart(8, "0")}-0000-4000-8000-${String(number * 2 + kind).padStart(12, "0")}`;
@@ -67,6 +68,7 @@ async function createTokens(pair: Pair, seed: number): Promise<readonly string[]
 		}
 		secrets.push(id(1));
 	}
+
 	return secrets;
 }
 

@@ -136,12 +136,15 @@ test("disco connect and disco watch need service:read and node:read, and disco e
 	const connect = start("disco", "connect", "-listen", `${host}:0`, "-service", "web");
 	await eventually("it listens", () => connect.output().includes("-> web"));
 	expect(connect.output()).not.toContain("acl explain");
+
 	writeFileSync(tokenFile, (await createToken()).SecretID);
 	const blind = start("disco", "connect", "-listen", `${host}:0`, "-service", "web");
 	await eventually("the empty list is explained", () => blind.output().includes("disco acl explain GET"));
+
 	const watched = await runWith(["builtin/dns"], "disco", "watch", "-type=service", "-service=web");
 	expect(watched.stdout).toContain("10.0.0.1");
 	writeFileSync(tokenFile, (await createToken("disco/exec")).SecretID);
+
 	const exec = start("disco", "exec", "-node=n1", "-wait=1m", "echo", "hello");
 	await whileRunning([exec], "the command's output", () => exec.output().includes("n1: hello"));
 	await exec.stop();

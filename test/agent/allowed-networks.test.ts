@@ -15,6 +15,7 @@ it("refuses members from outside of serf_lan_allowed_cidrs", async () => {
 	const join = (httpAddress: string) =>
 		outcome(process.execPath, [program, "join", `-http-addr=${httpAddress}`, `${network}.64:${port}`]);
 	const names = async () => (await agent.client.agent.members()).map(({ Name }) => Name).sort();
+
 	try {
 		// As with Consul, a rejected agent has already received the reply and believes that it has joined.
 		await join(far.httpAddress);

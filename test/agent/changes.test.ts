@@ -72,6 +72,7 @@ describe.each(["disco", "consul"])("%s", (name) => {
 		const ending = new AbortController();
 		const seen: (string | undefined)[] = [];
 		let failures = 0;
+
 		const loop = (async () => {
 			const options = { signal: ending.signal, backoff: { firstMs: 10, maxMs: 50 } };
 			const onError = ({ error }: { readonly error: { readonly retryable: boolean } }) => {
@@ -83,6 +84,7 @@ describe.each(["disco", "consul"])("%s", (name) => {
 				if (seen.length === 0 || seen.at(-1) !== text) seen.push(text);
 			}
 		})();
+
 		const until = (...expected: (string | undefined)[]) =>
 			eventually(String(expected), () => seen.length === expected.length && String(seen) === String(expected));
 		await until(undefined);
@@ -120,17 +122,21 @@ describe.each(["disco", "consul"])("%s", (name) => {
 	test("a semaphore has the given number of holders, and one that loses it is notified", async () => {
 		const [first, second] = [await client.semaphore("jobs/crawl", 2), await client.semaphore("jobs/crawl", 2)];
 		let third = false;
+
 		const waiting = client.semaphore("jobs/crawl", 2).then((held) => {
 			third = true;
 			return held;
 		});
 		await expect(client.semaphore("jobs/crawl", 3)).rejects.toMatchObject({ code: "LOCK_CONFLICT" });
 		expect(third).toBe(false);
+
 		await first.release();
 		const held = await waiting;
+
 		for (const { ID, Name } of (await client.session.list()).value) {
 			if (Name === "disco client") await client.session.destroy(ID);
 		}
+
 		await eventually("both hear", () => second.lost.aborted && held.lost.aborted);
 		await Promise.all([second.release(), held.release()]);
 	});

@@ -90,10 +90,12 @@ it("disco-registrator closes a debugger that a signal opened while Node was star
 	);
 	const services = join(dir, "services");
 	mkdirSync(services);
+
 	const declare = (name: string) =>
 		file(`services/${name}.json`, JSON.stringify({ image: name, network_mode: "host", expose: [80] }));
 	const isRegistered = (name: string) => async () => (await agent.client.catalog.service(name)).value.length > 0;
 	declare("before");
+
 	const source = ["-ip", agent.host, "-source", `dir=${services}`, `consul://${agent.httpAddress}`];
 	const started = run(["-r", early, resolve("dist/disco-registrator.js"), ...source]);
 	await eventually("the first service", isRegistered("before"));
@@ -101,6 +103,7 @@ it("disco-registrator closes a debugger that a signal opened while Node was star
 	started.child.kill("SIGUSR1");
 	declare("after");
 	await eventually("the second service", isRegistered("after"));
+
 	expect(await started.hasDebugger()).toBe(false);
 });
 
@@ -115,6 +118,7 @@ it("an empty ca_path is refused at a reload and at the start", async () => {
 	const text = readFileSync(path);
 	rmSync(path);
 	onTestFinished(() => writeFileSync(path, text));
+
 	const refusal = `ca_path ${caCerts} has no certificate`;
 	await expect(agent.client.agent.reload()).rejects.toThrow(refusal);
 	const host = newHost();
@@ -127,6 +131,7 @@ it("an empty ca_path is refused at a reload and at the start", async () => {
 		"-hcl",
 		settings,
 	]);
+
 	expect(second).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(refusal) });
 });
 

@@ -58,17 +58,21 @@ describe("an intermediate CA in SSL_CERT_FILE", () => {
 			watches: [{ type: "nodes", handler_type: "http", http_handler_config: { path: `${url}/watch` } }],
 			ui_config: { enabled: true, metrics_provider: "prometheus", metrics_proxy: { base_url: url } },
 		};
+
 		writeFileSync(join(dir, "clients.json"), JSON.stringify(config));
 		const args = ["agent", "-dev", `-bind=${host}`, `-client=${host}`, "-config-file=clients.json"];
 		const agent = start("disco", args, { ...env, DISCO_TELEMETRY: url });
 		const api = (path: string, init?: RequestInit) => fetch(`http://${host}:8500/v1/${path}`, init);
+
 		await whileRunning([agent], "three passing checks", async () => {
 			const checks = (await (await api("agent/checks")).json()) as Record<string, { readonly Status: string }>;
 			return ["http", "tcp", "h2"].every((name) => checks[name]?.Status === "passing");
 		});
+
 		const body = JSON.stringify({ Name: "ci", Type: "jwt", Config: { JWKSURL: `${url}/keys` } });
 		expect((await api("acl/auth-method", { method: "PUT", body })).status).toBe(200);
 		expect((await api("internal/ui/metrics-proxy/api/v1/query")).status).toBe(200);
+
 		await asks(agent, "/grpc.health.v1.Health/Check");
 		await asks(agent, "/watch");
 		await agent.stop();
@@ -88,6 +92,7 @@ describe("an intermediate CA in SSL_CERT_FILE", () => {
 			`engine_tls { server_name = "localhost" }`,
 		];
 		const agent = start("disco", args, env);
+
 		await asks(agent, "/etcdserverpb.");
 		await agent.stop("SIGKILL");
 	});

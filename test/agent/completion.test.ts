@@ -73,6 +73,7 @@ read_until READY
 zpty -n -w terminal $'disco kv ge\\tap\\ta\\\\ b:\\t; echo EN""DED\\n'
 read_until ENDED
 zpty -d terminal`;
+
 		expect(await run(script, "zsh")).toContain("the value");
 		expect(existsSync(join(dir, "ran"))).toBe(false);
 	});

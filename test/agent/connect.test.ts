@@ -103,19 +103,23 @@ test("balances connections, follows changes, keeps open connections, and sends n
 	const [a, b] = [await echo("a"), await echo("b")];
 	const port = await freePort(host);
 	await register("redis", "a", a.port);
+
 	const program = await proxy("-listen", `${host}:${port}`, "-service", "redis");
 	const first = open(port);
 	await said(first, "a\n");
 	await register("redis", "b", b.port);
+
 	// A new connection goes to the instance with the fewest connections.
 	await eventually("the new instance", async () => (await fetchServerName(port)) === "b");
 	await agent.client.call({ method: "PUT", path: "/v1/agent/service/drain/a", query: { for: "1h" } });
+
 	await eventually("nobody new at a", async () => {
 		const held = [open(port), open(port), open(port)];
 		await Promise.all(held.map((each) => eventually("a name", () => each.text() !== "")));
 		for (const { socket } of held) socket.destroy();
 		return held.every((each) => each.text() === "b\n");
 	});
+
 	first.socket.write("still here\n");
 	await said(first, "still here\n");
 	await agent.client.agent.deregisterService(registered.shift() ?? "");
@@ -139,10 +143,12 @@ test("forwards several ports, passes on data after one side has ended, and repla
 	await register("db", "d1", db.port);
 	await register("db", "d2", await freePort(host));
 	await proxy("-listen", `${host}:${ports[0]}`, "-service", "web", "-listen", `${host}:${ports[1]}`, "-service", "db");
+
 	expect(await fetchServerName(ports[0])).toBe("web");
 	for (let count = 0; count < 10; count++) expect(await fetchServerName(ports[1])).toBe("db");
 	const { socket, text } = open(ports[0]);
 	const sent = Buffer.alloc(8 * 1024 * 1024, "0123456789abcdef\n");
+
 	// The other side finishes receiving only after this side has closed.
 	socket.end(sent);
 	await once(socket, "end");
@@ -167,20 +173,24 @@ test("limits the number of connections, and stops the sender if the receiver doe
 		socket.on("error", () => {});
 		socket.pause();
 	}).listen(0, host);
+
 	await once(server, "listening");
 	servers.push({ server, sockets: new Set() });
 	const port = await freePort(host);
 	await register("slow", "s", (server.address() as { port: number }).port);
+
 	const program = await proxy("-listen", `${host}:${port}`, "-service", "slow", "-max-connections", "2");
 	const [one, two] = [open(port), open(port)];
 	const chunk = Buffer.alloc(1024 * 1024);
 	let stuck = false;
+
 	// The kernel buffers a few megabytes per socket. Without a limit, the proxy would hold all of this data in memory.
 	for (let megabytes = 0; megabytes < 256 && !stuck; megabytes++) {
 		const taken = new Promise<boolean>((resolve) => void one.socket.write(chunk, () => resolve(true)));
 		const patience = new Promise<boolean>((resolve) => void setTimeout(() => resolve(false), 2_000));
 		stuck = !(await Promise.race([taken, patience]));
 	}
+
 	expect(stuck).toBe(true);
 	expect(await fetchServerName(port)).toBe("");
 	await eventually("the reason", () => /the limit of 2 connections is reached/.test(program.output()));
@@ -191,8 +201,10 @@ test("uses the last instances while the agent is away, and follows changes again
 	const [a, b] = [await echo("a"), await echo("b")];
 	const port = await freePort(host);
 	await register("far", "fa", a.port);
+
 	const gate = createGate(agent.httpAddress);
 	await gate.up();
+
 	try {
 		const program = await proxy("-http-addr", gate.address, "-listen", `${host}:${port}`, "-service", "far");
 		const connection = open(port);
@@ -216,6 +228,7 @@ test("uses the last instances while the agent is away, and follows changes again
 test("a tag selects instances of a service", async () => {
 	const [primary, replica] = [await echo("primary"), await echo("replica")];
 	const ports = [await freePort(host), await freePort(host)] as const;
+
 	for (const [id, port] of [
 		["primary", primary.port],
 		["replica", replica.port],
@@ -223,8 +236,10 @@ test("a tag selects instances of a service", async () => {
 		registered.push(id);
 		await agent.client.agent.registerService({ Name: "pg", ID: id, Address: host, Port: port, Tags: [id] });
 	}
+
 	const listen = (port: number) => ["-listen", `${host}:${port}`, "-service"];
 	await proxy(...listen(ports[0]), "primary.pg", ...listen(ports[1]), "replica.pg@dc1");
+
 	for (let count = 0; count < 5; count++) {
 		expect(await fetchServerName(ports[0])).toBe("primary");
 		expect(await fetchServerName(ports[1])).toBe("replica");
@@ -235,10 +250,12 @@ test("SIGTERM: accepts no new connections, lets open ones finish, and exits with
 	const server = await echo("z");
 	const port = await freePort(host);
 	await register("end", "z", server.port);
+
 	const program = await proxy("-listen", `${host}:${port}`, "-service", "end", "-grace", "60s");
 	const connection = open(port);
 	await said(connection, "z\n");
 	program.child.kill("SIGTERM");
+
 	await eventually("nobody listens", async () => {
 		const { socket } = open(port);
 		const refused = await Promise.race([
@@ -248,6 +265,7 @@ test("SIGTERM: accepts no new connections, lets open ones finish, and exits with
 		socket.destroy();
 		return refused;
 	});
+
 	connection.socket.write("last words\n");
 	await said(connection, "last words\n");
 	connection.socket.end();
@@ -258,12 +276,15 @@ test("the second signal closes open connections", async () => {
 	const server = await echo("z");
 	const port = await freePort(host);
 	await register("hurry", "z", server.port);
+
 	const program = await proxy("-listen", `${host}:${port}`, "-service", "hurry", "-grace", "1h");
 	const connection = open(port);
 	await said(connection, "z\n");
+
 	const gone = closed(connection.socket);
 	connection.socket.on("end", () => connection.socket.end());
 	program.child.kill("SIGINT");
+
 	await eventually("nobody listens", async () => {
 		const { socket } = open(port);
 		const refused = await new Promise((resolve) => {
@@ -272,6 +293,7 @@ test("the second signal closes open connections", async () => {
 		socket.destroy();
 		return refused === true;
 	});
+
 	program.child.kill("SIGINT");
 	expect(await program.ended).toBe(0);
 	await gone;

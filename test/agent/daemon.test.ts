@@ -15,12 +15,14 @@ it("reloads changed configuration files, keeps the old configuration if the new 
 	const dir = temporaryDir();
 	const files = join(dir, "config");
 	mkdirSync(files);
+
 	const write = (text: string) => writeFileSync(join(files, "services.hcl"), text);
 	write('service { name = "first" }');
 	const pidFile = join(dir, "disco.pid");
 	const agent = await startAgent(host, {
 		args: [`-config-dir=${files}`, "-auto-reload-config", `-pid-file=${pidFile}`],
 	});
+
 	try {
 		const names = async () => Object.keys(await agent.client.agent.services()).sort();
 		expect(await names()).toEqual(["first"]);
@@ -36,6 +38,7 @@ it("reloads changed configuration files, keeps the old configuration if the new 
 		agent.child.kill("SIGTERM");
 		await agent.ended;
 	}
+
 	expect(existsSync(pidFile)).toBe(false);
 });
 
@@ -47,10 +50,12 @@ longIt(
 			const service = (at: number) => `services { name = "s${at}", tags = ["${tag}"], check { ttl = "1h" } }\n`;
 			writeFileSync(file, Array.from({ length: count }, (_, at) => service(at)).join("") + more);
 		};
+
 		write(1, "first");
 		const agent = await startAgent(`${network}.49`, { httpPort: 8500, args: [`-config-file=${file}`] });
 		const reload = () => fetch(`http://${network}.49:8500/v1/agent/reload`, { method: "PUT" });
 		const tags = async () => Object.values(await agent.client.agent.services()).flatMap(({ Tags }) => Tags);
+
 		try {
 			write(600, "second");
 			expect((await reload()).status).toBe(200);
@@ -78,13 +83,16 @@ it("writes its log to syslog, with priorities", async () => {
 	const got = join(dir, "got");
 	writeFileSync(join(dir, "logger"), `#!/bin/sh\nexec cat > ${got}\n`);
 	chmodSync(join(dir, "logger"), 0o755);
+
 	const path = process.env["PATH"];
 	process.env["PATH"] = `${dir}:${path}`;
+
 	const agent = await startAgent(`${network}.42`, {
 		args: ["-syslog", "-hcl", 'syslog_facility = "DAEMON" log_level = "info"'],
 	}).finally(() => {
 		process.env["PATH"] = path;
 	});
+
 	await eventually("a line", () => Promise.resolve(existsSync(got) && readFileSync(got, "utf8").includes("ready")));
 	await agent.kill("SIGTERM");
 	// 30 = 3 * 8 + 6: the facility `daemon` and the severity `info`.

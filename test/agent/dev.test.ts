@@ -160,18 +160,22 @@ describe("disco dev", () => {
 		const dir = temporaryDir();
 		const text = readFileSync("examples/haproxy/haproxy.ctmpl", "utf8");
 		writeFileSync(join(dir, "own.ctmpl"), `${text}{{ keyOrDefault "extra" "# my own" }}\n`);
+
 		const program = dev(dir, ["-template=own.ctmpl"]);
 		await eventually("it is ready", () => program.output().includes("disco is ready"));
 		expect((await status()).Proxy.Config).toContain("# my own");
+
 		await fetch(`http://${host}:8500/v1/kv/extra`, { method: "PUT", body: "nonsense" });
 		await eventually("the problem", async () => (await status()).Proxy.Problem.includes("nonsense"));
 		expect(await ask("api.localhost")).toMatch(/^Hello from/);
+
 		await fetch(`http://${host}:8500/v1/kv/extra`, { method: "DELETE" });
 		await register("web", (await status()).Instances[0]?.Port);
 		await eventually("a new service is served", async () => (await ask("web.localhost")) === "Hello from api-1");
 		await eventually("no problem", async () => (await status()).Proxy.Problem === "");
 		program.child.kill("SIGTERM");
 		expect(await program.ended).toBe(0);
+
 		await expectNothingLeft(dir);
 	});
 
@@ -198,6 +202,7 @@ describe("disco dev", () => {
 	it("shows the file when HAProxy is not installed", async () => {
 		const dir = temporaryDir();
 		const program = dev(dir, ["-haproxy=/nonexistent/haproxy"]);
+
 		const { Proxy: proxy } = await eventually("the file is rendered", async () => {
 			const now = await status();
 			return now.Proxy.Config.includes("api-2") && now;
@@ -208,6 +213,7 @@ describe("disco dev", () => {
 			Problem: expect.stringContaining("not installed"),
 		});
 		expect(program.output()).toContain("/nonexistent/haproxy is not installed");
+
 		program.child.kill("SIGTERM");
 		expect(await program.ended).toBe(0);
 		await expectNothingLeft(dir);

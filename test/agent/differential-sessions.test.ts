@@ -4,7 +4,7 @@ import { eventually } from "../support/programs.ts";
 import { type Pair, startPair } from "./differential/agents.ts";
 import type { Comparer } from "./differential/compare.ts";
 import type { Step } from "./differential/dice.ts";
-import { compareResponses, createComparer, compareState, clearSide } from "./differential/sequence.ts";
+import { clearSide, compareResponses, compareState, createComparer } from "./differential/sequence.ts";
 import type { WireReply } from "./differential/sides.ts";
 
 // Tests what ends a session, what happens to its locks, and how long they stay locked: the real Consul and disco get
@@ -54,7 +54,9 @@ describe("sessions and locks behave like those of the real Consul", () => {
 		"its node goes": () => sendToBoth("PUT", "/v1/catalog/deregister", { Node: "alpha" }),
 		"it is destroyed": (holder) => sendToBoth("PUT", `/v1/session/destroy/${holder}`),
 		"its check turns critical in a transaction": () =>
-			sendToBoth("PUT", "/v1/txn", [{ Check: { Verb: "set", Check: { Node: "alpha", ...check, Status: "critical" } } }]),
+			sendToBoth("PUT", "/v1/txn", [
+				{ Check: { Verb: "set", Check: { Node: "alpha", ...check, Status: "critical" } } },
+			]),
 		"its node goes in a transaction": () =>
 			sendToBoth("PUT", "/v1/txn", [{ Node: { Verb: "delete", Node: { Node: "alpha" } } }]),
 	};
@@ -62,6 +64,7 @@ describe("sessions and locks behave like those of the real Consul", () => {
 	it("the end of a session releases or removes its keys, which can be locked again after the lock-delay", async () => {
 		const closed: string[] = [];
 		await session("{other}", { LockDelay: "0s" });
+
 		for (const [number, [, end]] of Object.entries(ends).entries()) {
 			for (const behavior of ["release", "delete"]) {
 				const [key, holder] = [`${behavior}-${number}`, `{${behavior}${number}}`];
@@ -77,6 +80,7 @@ describe("sessions and locks behave like those of the real Consul", () => {
 				closed.push(key);
 			}
 		}
+
 		for (const key of closed) await opens(key);
 	});
 

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { newNetwork } from "../support/addresses.ts";
 import { type Pair, startPair } from "./differential/agents.ts";
-import { compareSequence, clearSide } from "./differential/sequence.ts";
+import { clearSide, compareSequence } from "./differential/sequence.ts";
 
 // The real Consul and disco get the same random requests, and the status, headers and body of their responses must
 // match. After each write, all state that the API exposes is compared. Their indexes must map one to one.

@@ -78,14 +78,17 @@ describe("disco doctor in a cluster that loses its servers", () => {
 		if (left === undefined || first === undefined || second === undefined) throw new Error("three servers are missing");
 		await left.client.kv.put("kept", "value");
 		await first.end("SIGKILL");
+
 		await eventually("one server less", async () => {
 			const { exitCode, json } = await run("status", left.host);
 			const codes = (json as { readonly Findings: readonly Found[] }).Findings.map(({ Code }) => Code);
 			return exitCode > 0 && codes.includes("NO_SPARE_SERVER");
 		});
+
 		await second.end("SIGKILL");
 		const [fault] = await waitForFindings(left.host, ["NO_LEADER"]);
 		const advice = fault?.Advice ?? "";
+
 		for (const words of [
 			["force-leave", second.name],
 			["operator", "raft", "remove-peer", `-address=${second.serverAddress}`],
@@ -93,9 +96,11 @@ describe("disco doctor in a cluster that loses its servers", () => {
 			const { exitCode, stderr } = await outcome(process.execPath, [program, ...insert(words, left.host)]);
 			expect({ words, exitCode, stderr }).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("peers.json") });
 		}
+
 		// Follow the advice exactly: create the file that it names with the content that it shows.
 		const path = join(dir, left.name, "raft/peers.json");
 		expect(advice).toContain(path);
+
 		const content = advice.split("\n").find((line) => line.trim().startsWith("[")) ?? "";
 		await left.end("SIGTERM");
 		writeFileSync(path, content);
@@ -174,18 +179,22 @@ describe("disco doctor finds", () => {
 		const [, second, third] = hosts.map((host, at) =>
 			startOne(`s${at + 1}`, host, ["-server", "-bootstrap-expect=3", "-hcl", keep, ...join]),
 		);
+
 		await waitForFindings(`${network}.41`, []);
 		await third?.end("SIGKILL");
 		await waitForFindings(`${network}.41`, ["SERVER_FAILED", "NO_SPARE_SERVER"]);
+
 		const refused = await outcome(process.execPath, [program, "leave", `-http-addr=${second?.host}:8500`]);
 		expect(refused.exitCode).toBe(1);
 		expect(refused.stderr).toMatch(/removing s2 would block all writes.*Restart s3 or/);
+
 		await waitForFindings(`${network}.41`, ["SERVER_FAILED", "NO_SPARE_SERVER"]);
 	}, 90_000);
 
 	it("a server whose clock is wrong", async () => {
 		startOne("s1", `${network}.51`, ["-server", "-bootstrap"]);
 		startOne("s2", `${network}.52`, ["-server", `-retry-join=${network}.51`, `-client=${network}.53`]);
+
 		// Proxies the second server's responses, with the timestamp of a machine whose clock is a minute behind.
 		const late = createServer((request, response) => {
 			fetch(`http://${network}.53:8500${request.url}`).then(async (reply) => {
@@ -193,10 +202,12 @@ describe("disco doctor finds", () => {
 				response.writeHead(reply.status, { Date: date }).end(Buffer.from(await reply.arrayBuffer()));
 			}, response.destroy);
 		}).listen(8500, `${network}.52`);
+
 		await eventually("CLOCK_DIFFERS", async () => {
 			const found = (await run("doctor", `${network}.51`)).json as readonly (Found & { readonly Text: string })[];
 			return found.some(({ Code, Text }) => Code === "CLOCK_DIFFERS" && /s2 is (59s|1m0s) behind/.test(Text));
 		});
+
 		late.close();
 	});
 });
@@ -302,6 +313,7 @@ describe("the verdict", () => {
 		const balancer = await announcing(address, () => ({}));
 		const source = ["-ip", host, "-source", `dir=${temporaryDir()}`];
 		const registrator = background(process.execPath, ["dist/disco-registrator.js", ...source, `consul://${address}`]);
+
 		try {
 			await agent.client.agent.registerService(shop);
 			await eventually("both tools", async () => (await agent.client.consumers.tools()).length === 2);
@@ -331,6 +343,7 @@ describe("the verdict", () => {
 		const root = createClient({ address: agent.httpAddress, token: "root" });
 		const down = { ...route, Address: "secret.test", Service: "secret", State: "down" } as const;
 		const balancer = await announcing(agent.httpAddress, () => ({ Routes: [down] }));
+
 		try {
 			await root.agent.registerService({ Name: "secret", Check: { TTL: "1h" } });
 			await expectCodes(root, ["route-down", "service-critical", "service-down"]);

@@ -67,6 +67,7 @@ function certificate(name: string, days: number): string {
 		]),
 		{ stdio: "ignore" },
 	);
+
 	return file;
 }
 
@@ -111,10 +112,12 @@ describe("disco doctor finds", () => {
 			async () => (await agent.client.health.service("well", { passing: true })).value.length === 1,
 		);
 		await node("outside", "10.9.9.9", [{ ID: "db", Service: "db", Port: 5432 }], { "external-node": "true" });
+
 		expect(await doctor(agent.httpAddress, ["-certificate", certificate("long", 300)])).toEqual({
 			exitCode: 0,
 			codes: [],
 		});
+
 		const text = await outcome(process.execPath, [program, "doctor", "-http-addr", agent.httpAddress]);
 		expect(text).toMatchObject({ exitCode: 0, stdout: "Nothing is wrong.\n" });
 		await agent.client.agent.deregisterService("well");
@@ -319,6 +322,7 @@ describe("disco doctor finds", () => {
 			dir,
 			args: ["-client=0.0.0.0", `-config-file=${join(dir, "config.json")}`],
 		});
+
 		try {
 			chmodSync(dir, 0o777);
 			// A socket bound to all addresses sends its replies from the machine's first address.

@@ -35,6 +35,7 @@ describe("an agent whose port is in use ends with 1 and names the option", () =>
 		["RPC", "-server-port"],
 	] as const;
 	const server = ["-server", "-bootstrap"];
+
 	it.each([
 		...ports.map(([name, option]) => [`client, ${name}`, option, []] as const),
 		...[...ports, ...serverPorts].map(([name, option]) => [`server, ${name}`, option, server] as const),
@@ -43,6 +44,7 @@ describe("an agent whose port is in use ends with 1 and names the option", () =>
 		const port = await freePort(host);
 		const stream = createServer().listen(port, host);
 		await once(stream, "listening");
+
 		const datagrams = createSocket("udp4").bind(port, host);
 		await once(datagrams, "listening");
 		const args = ["agent", `-data-dir=${temporaryDir()}`, `-bind=${host}`, `-client=${host}`, ...mode];
@@ -51,6 +53,7 @@ describe("an agent whose port is in use ends with 1 and names the option", () =>
 		expect(stderr).toContain(`${host}:${port}`);
 		expect(stderr).toContain(option);
 		expect(stderr.trim().split("\n")).toHaveLength(1);
+
 		stream.close();
 		datagrams.close();
 	});
@@ -73,6 +76,7 @@ it("-join continues to try until the other agent runs; members -wan and leave wo
 	const client = await startClientAgent(`${prefix}.4`, ["-node=c1", `-join=${prefix}.3`]);
 	await eventually("the first attempt failed", () => client.output().includes("join failed, will retry"));
 	const server = await startAgent(`${prefix}.3`);
+
 	try {
 		const statuses = async () =>
 			Object.fromEntries((await server.client.agent.members()).map(({ Name, Status }) => [Name, Status]));
@@ -93,6 +97,7 @@ it("an agent whose name is in use ends with 1 and says what to do", async () => 
 	const server = await startAgent(`${prefix}.5`, { dir: temporaryDir() });
 	const join = `-retry-join=${prefix}.5`;
 	const first = await startClientAgent(`${prefix}.6`, ["-node=same", join]);
+
 	try {
 		await eventually("both are in one pool", async () => (await server.client.agent.members()).length === 2);
 		const host = `${prefix}.7`;

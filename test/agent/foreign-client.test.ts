@@ -50,24 +50,29 @@ describe("the npm package consul", () => {
 			meta: { version: "1" },
 			check: { name: "alive", ttl: "30s", timeout: "" },
 		};
+
 		await consul.agent.service.register(service);
 		expect(await consul.agent.service.list()).toMatchObject({ "web-1": { Service: "web", Port: 80, Tags: ["a"] } });
 		await consul.agent.check.pass({ id: "service:web-1", note: "well" });
+
 		const passing = (await consul.health.service({ service: "web", passing: true })) as readonly Entry[];
 		expect(passing.map(({ Service }) => Service.ID)).toEqual(["web-1"]);
 		await consul.agent.check.warn("service:web-1");
 		await consul.agent.check.fail("service:web-1");
 		expect(await consul.health.service({ service: "web", passing: true })).toEqual([]);
+
 		await consul.agent.check.register({ name: "disk", ttl: "30s", timeout: "" });
 		expect(Object.keys(await consul.agent.checks())).toContain("disk");
 		await consul.agent.check.deregister("disk");
 		await consul.agent.service.maintenance({ id: "web-1", enable: true, reason: "update" });
 		expect(Object.keys(await consul.agent.checks())).toContain("_service_maintenance:web-1");
+
 		await consul.agent.service.maintenance({ id: "web-1", enable: false });
 		await consul.agent.maintenance(true);
 		await consul.agent.maintenance(false);
 		expect((await consul.agent.self()).Config.NodeName).toBe("n1");
 		expect(await consul.agent.members()).toHaveLength(1);
+
 		await consul.agent.service.deregister("web-1");
 		await expect(consul.agent.service.deregister("web-1")).rejects.toThrow(/not found/i);
 	});
@@ -86,6 +91,7 @@ describe("the npm package consul", () => {
 		expect(await consul.health.node("n1")).toMatchObject([{ CheckID: "serfHealth", Status: "passing" }]);
 		expect(await consul.health.checks("search")).toEqual([]);
 		expect(await consul.health.state("critical")).toEqual([]);
+
 		await port.deregister({ Node: "google" });
 	});
 

@@ -94,13 +94,16 @@ describe("HTTPS", () => {
 		const next = ours.issue(["localhost"]);
 		running.replaceTls(tls(next, true));
 		expect(await sendAndRead(before, get("/v1/status/leader"), leader)).toContain("200 OK");
+
 		const client = ours.issue(["client"]);
 		const after = await connected(port, { cert: client.cert, key: client.key });
 		expect(after.getPeerCertificate().serialNumber).not.toBe(before.getPeerCertificate().serialNumber);
 		expect(await sendAndRead(after, get("/v1/status/leader"), leader)).toContain("200 OK");
+
 		const without = await connected(port);
 		await expect(sendAndRead(without, get("/v1/status/leader"), leader)).rejects.toThrow();
 		running.replaceTls(tls(next));
+
 		const again = await connected(port);
 		expect(await sendAndRead(again, get("/v1/status/leader"), leader)).toContain("200 OK");
 		for (const socket of [before, after, again]) socket.destroy();

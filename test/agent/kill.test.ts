@@ -47,6 +47,7 @@ it(`loses no acknowledged write when it is killed ${kills} times at random momen
 	const dir = temporaryDir();
 	const httpPort = await freePort(host);
 	const known: Acknowledged = { values: new Map(), services: new Set() };
+
 	for (let round = 0; round < kills; round++) {
 		const agent = await startAgent(host, { dir, httpPort });
 		for (const [key, value] of known.values) {
@@ -67,6 +68,7 @@ it(`loses no acknowledged write when it is killed ${kills} times at random momen
 		await agent.kill("SIGKILL");
 		await Promise.all(writers);
 	}
+
 	expect(known.values.size).toBe(3);
 	expect(known.services.size).toBeGreaterThanOrEqual(kills);
 }, 240_000);

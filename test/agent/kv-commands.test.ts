@@ -126,6 +126,7 @@ describe("disco kv", () => {
 			(await kv(["get", "-recurse", "-detailed", "printed/"])).stdout,
 			(await kv(["get", "-recurse", "-format=json", "printed/"])).stdout,
 		];
+
 		for (const text of printed) {
 			const diff = await kv(["diff", file("printed", text), "printed/"]);
 			expect(diff).toEqual({ exitCode: 0, stdout: "", stderr: "" });
@@ -138,6 +139,7 @@ describe("disco kv", () => {
 			const done = { exitCode: 0, stderr: "" };
 			expect(await kv(["put", key, "x"])).toMatchObject(done);
 			expect(await kv(["get", key])).toMatchObject({ ...done, stdout: "x\n" });
+
 			const { stdout } = await kv(["export", key]);
 			// Agents normalise slashes and dots, so all commands must use the same key.
 			const stored = cleanKey(key);

@@ -36,14 +36,17 @@ async function writeData(dataDir: string, snapshotAfterEntries: number): Promise
 			callTimeoutMs: 100,
 		},
 	});
+
 	await log.start();
 	log.bootstrap({ servers: [{ ...self, voter: true }] });
 	await eventually("it leads", () => log.state().role === "leader");
 	await log.propose(Uint8Array.of(99));
+
 	if (snapshotAfterEntries === 1)
 		await eventually("a snapshot", () =>
 			readdirSync(join(dataDir, "raft")).some((name) => /^snapshot-\d+$/.test(name)),
 		);
+
 	await log.close();
 }
 

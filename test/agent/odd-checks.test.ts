@@ -94,14 +94,17 @@ it("keeps responding, whatever checks are registered", async () => {
 		expect([200, 400], `${JSON.stringify(check).slice(0, 200)}: ${await response.text()}`).toContain(response.status);
 		if (response.status === 200) registered++;
 	};
+
 	await Promise.all(checks.map(register));
 	// As in Consul, most are accepted, so their probes really run.
 	expect(registered).toBeGreaterThan(checks.length / 2);
+
 	await eventually("every check that is probed has a result", async () => {
 		expect(agent.child.exitCode).toBeNull();
 		const all = Object.values(await agent.client.agent.checks());
 		return all.every(({ Type, Output }) => ["ttl", "alias"].includes(Type) || Output !== "");
 	});
+
 	const shown = await (await fetch(`http://${agent.httpAddress}/v1/agent/checks`)).text();
 	const leaks = `${shown}${agent.output()}`.match(/.{0,80}(?:secret|sec\/ret|unhandled).{0,80}/g) ?? [];
 	expect(leaks).toEqual([]);

@@ -29,6 +29,7 @@ describe("commands of newer versions of Consul", () => {
 		expect(await run(["snapshot", "save", "-append-filename=node,version,dc,status", "backup.snap"])).toMatchObject({
 			exitCode: 0,
 		});
+
 		const [file = ""] = readdirSync(dir).filter((name) => name.endsWith(".snap"));
 		expect(file).toBe("backup-1.14.4-dc1-n1-leader.snap");
 		const { stdout } = await run(["snapshot", "decode", file]);
@@ -36,6 +37,7 @@ describe("commands of newer versions of Consul", () => {
 			.trim()
 			.split("\n")
 			.map((line) => JSON.parse(line) as { readonly Type: string; readonly Data: object });
+
 		expect(lines[0]).toMatchObject({ Type: "SnapshotHeader", Data: { Version: 1 } });
 		const value = Buffer.from("läuft").toString("base64");
 		expect(lines).toContainEqual({ Type: "kv", Data: expect.objectContaining({ Key: "a/b", Flags: 7, Value: value }) });
@@ -72,6 +74,7 @@ describe("commands of newer versions of Consul", () => {
 			"-grpc-tls-port=-1",
 		];
 		const consul = spawn("consul", words, { stdio: "ignore" });
+
 		try {
 			const env = { CONSUL_HTTP_ADDR: `${consulHost}:${port}` };
 			await eventually("consul", async () => (await run(["kv", "put", "c/d", "text"], env)).exitCode === 0);

@@ -67,6 +67,7 @@ it("refuses a part of a busy client's requests, but none of another client's, an
 	const refused: Outcome[] = [];
 	let isOver = false;
 	let count = 0;
+
 	const load = Array.from({ length: 600 }, async () => {
 		while (!isOver) {
 			// Each filter is different, so that the agent has to apply it to all services.
@@ -75,13 +76,16 @@ it("refuses a part of a busy client's requests, but none of another client's, an
 			if (outcome.status !== 200) refused.push(outcome);
 		}
 	});
+
 	const others: Outcome[] = [];
 	while (refused.length === 0) {
 		others.push(await ask("PUT", "/v1/kv/modest", { body: "x" }), await ask("GET", "/v1/kv/modest"));
 	}
+
 	isOver = true;
 	expect(statuses(others)).toEqual([200]);
 	expect(refused[0]).toMatchObject({ status: 429, retryAfter: "1" });
+
 	await Promise.all(load);
 	expect(await ask("GET", "/v1/kv/modest", { from: busy })).toMatchObject({ status: 200 });
 	expect(agent.output()).toContain(

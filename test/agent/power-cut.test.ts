@@ -47,6 +47,7 @@ it("refuses to use gossip without encryption if the keys are lost", async () => 
 	await (await startAgent(host, { dir, args })).kill("SIGTERM");
 	const file = join(dir, "serf/local.keyring");
 	writeFileSync(file, "");
+
 	const { exitCode, stderr } = await outcome(process.execPath, [
 		program,
 		"agent",
@@ -56,5 +57,6 @@ it("refuses to use gossip without encryption if the keys are lost", async () => 
 		`-bind=${host}`,
 		`-client=${host}`,
 	]);
+
 	expect([exitCode, stderr]).toEqual([1, expect.stringContaining(`${file} is empty`)]);
 });

@@ -89,9 +89,11 @@ describe("an agent in memory", () => {
 			`-bind=${network}.14`,
 			`-client=${network}.14`,
 		]);
+
 		expect(await second.ended).toBe(1);
 		expect(second.output()).toContain(`in use by the agent with process ID ${holder.child.pid}`);
 		await holder.kill("SIGTERM");
+
 		const nowhere = start(["agent", "-server", "-bootstrap", "-data-dir", "/proc/nothing", `-bind=${network}.14`]);
 		expect(await nowhere.ended).toBe(1);
 		expect(nowhere.output()).toContain("/proc/nothing cannot be used");

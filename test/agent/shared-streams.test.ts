@@ -71,12 +71,14 @@ describe("shared event streams", () => {
 		const clients = await many(40, `${base}/v1/kv/a?stream`);
 		await reached(clients, store.kvGet("a").index);
 		first.response.destroy();
+
 		const reads = vi.spyOn(store, "kvGet");
 		for (const value of ["2", "3"]) {
 			reads.mockClear();
 			await put(`${base}/v1/kv/a`, value);
 			await reached(clients, store.kvGet("a").index);
 		}
+
 		expect(reads.mock.calls.length).toBeGreaterThan(1);
 		expect(reads.mock.calls.length).toBeLessThan(20);
 		for (const { response } of clients) response.destroy();
@@ -86,13 +88,16 @@ describe("shared event streams", () => {
 	it("give the whole state to clients that arrive between writes", async () => {
 		const { base, store } = await agent();
 		const arriving = [];
+
 		for (let step = 0; step < 60; step++) {
 			arriving.push(listen(`${base}/v1/kv/p/?recurse&stream&delta`));
 			await fetch(`${base}/v1/kv/p/${step % 7}`, { method: step % 3 === 0 ? "DELETE" : "PUT", body: `${step}` });
 		}
+
 		const clients = await Promise.all(arriving);
 		await put(`${base}/v1/kv/p/last`);
 		await reached(clients, store.kvGet("p/last").index);
+
 		const expected = await (await fetch(`${base}/v1/kv/p/?recurse`)).json();
 		for (const client of clients) {
 			expect(knownKeys(client)).toEqual(expected);
@@ -122,16 +127,20 @@ describe("shared event streams", () => {
 			if (isDeleted) throw new DiscoError("ACL_NOT_FOUND", "ACL not found");
 			return { accessorId: "a", permissions: allowAll };
 		};
+
 		const { base, port, store } = await agent({}, { permissions: { permissionsOf } as never });
 		await put(`${base}/v1/kv/a`, "1");
 		const clients = await many(4, `${base}/v1/kv/a?stream`);
 		await reached(clients, store.kvGet("a").index);
+
 		store.listen(() => {
 			isDeleted = true;
 		});
+
 		await put(`${base}/v1/kv/a`, "secret");
 		await eventually("the streams have ended", () => clients.every(({ response }) => response.complete));
 		for (const { text } of clients) expect(text).toMatch(/"MQ==".*\n\nevent: error\ndata: "ACL not found"\n\n$/);
+
 		const refused = new RawClient(port).send(request("GET /v1/kv/a?stream").repeat(2));
 		for (let time = 0; time < 2; time++) expect(await refused.answer()).toMatch(/^HTTP\/1.1 403 /);
 	});

@@ -65,10 +65,12 @@ describe("a snapshot that disco saves for Consul", () => {
 		copyFileSync(`${recorded}/${name}.snap`, copy);
 		await run("restore", copy);
 		expect(await run("save", "-format=consul", file)).toMatch(/^Saved: /);
+
 		await restoreInConsul(file);
 		const { requests } = JSON.parse(readFileSync(`${recorded}/${name}.json`, "utf8")) as {
 			readonly requests: readonly Recorded[];
 		};
+
 		for (const { path, status, index, body } of requests) {
 			const response = await fetch(`http://${consul.address}${path}`);
 			const text = await response.text();
@@ -95,6 +97,7 @@ describe("a snapshot that disco saves for Consul", () => {
 			policies: fc.uniqueArray(name, { minLength: 3 }),
 		});
 		const [random] = fc.sample(state, { seed: 24, numRuns: 1 });
+
 		for (const [path, value, Flags] of random?.keys ?? []) await client.kv.put(path, value, { flags: Flags });
 		for (const [ID, Tags, Port] of random?.services ?? []) {
 			const Check = { CheckID: `${ID}-check`, Name: ID, Status: "warning" as const, ServiceID: ID };
@@ -105,6 +108,7 @@ describe("a snapshot that disco saves for Consul", () => {
 				Check,
 			});
 		}
+
 		for (const each of random?.policies ?? []) {
 			const { ID } = await client.acl.createPolicy({ Name: each, Rules: `key_prefix "${each}" { policy = "write" }` });
 			await client.acl.createToken({
@@ -113,10 +117,12 @@ describe("a snapshot that disco saves for Consul", () => {
 				ServiceIdentities: [{ ServiceName: each }],
 			});
 		}
+
 		client.close();
 		const file = join(dir, "random.snap");
 		await run("save", "-format=consul", file);
 		await restoreInConsul(file);
+
 		const answerOf = async (agent: DevAgent, path: string) => {
 			const response = await fetch(`http://${agent.address}${path}`, { headers: { "X-Consul-Token": management } });
 			const known = (field: string, value: unknown) => (meshFields.includes(field) ? undefined : value);
@@ -124,6 +130,7 @@ describe("a snapshot that disco saves for Consul", () => {
 			// Tokens have no particular order.
 			return Array.isArray(body) ? body.map((each) => JSON.stringify(each)).sort() : body;
 		};
+
 		const paths = [
 			"/v1/kv/?recurse",
 			"/v1/acl/policies",
@@ -131,6 +138,7 @@ describe("a snapshot that disco saves for Consul", () => {
 			"/v1/health/node/node-1",
 			"/v1/catalog/node-services/node-2",
 		];
+
 		for (const path of paths) expect(await answerOf(consul, path), path).toEqual(await answerOf(disco, path));
 	});
 });

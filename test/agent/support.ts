@@ -102,6 +102,7 @@ export async function startAgent(
 	const started = start(words, options.inside === undefined ? {} : { inside: options.inside });
 	const httpAddress = `${host}:${httpPort}`;
 	const client = createClient({ address: httpAddress });
+
 	await whileRunning([started], `a leader at ${httpAddress}`, async () => (await client.status.leader()) !== "");
 	return {
 		...started,

@@ -101,6 +101,7 @@ it("serves only HTTPS on port 8500, also to its own watches", async () => {
 	const host = `${network}.62`;
 	const dir = temporaryDir();
 	await certificates(dir);
+
 	const seen = join(dir, "seen");
 	const child = spawn(
 		process.execPath,
@@ -121,6 +122,7 @@ it("serves only HTTPS on port 8500, also to its own watches", async () => {
 		],
 		{ cwd: dir, stdio: "ignore" },
 	);
+
 	try {
 		await eventually("the watch's handler", () => statSync(seen).size > 2);
 	} finally {
@@ -139,6 +141,7 @@ it("listens on a Unix socket with the configured owner and mode", async () => {
 			`addresses { http = "unix://${socket} ${host}" } unix_sockets { mode = "0620" user = "${process.getuid?.()}" }`,
 		],
 	});
+
 	try {
 		expect(statSync(socket).mode & 0o7777).toBe(0o620);
 		const ask = (...args: string[]) => outcome(process.execPath, [program, ...args]);
@@ -150,5 +153,6 @@ it("listens on a Unix socket with the configured owner and mode", async () => {
 	} finally {
 		await agent.kill("SIGTERM");
 	}
+
 	expect(() => statSync(socket)).toThrow(/ENOENT/);
 });

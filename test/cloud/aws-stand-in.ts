@@ -63,9 +63,11 @@ export function verifySigner(
 	const canonical = [method, path, query.split("&").sort().join("&"), signed.join(""), names, hash(body)].join("\n");
 	const statement = ["AWS4-HMAC-SHA256", headers["x-amz-date"], scope, hash(canonical)].join("\n");
 	let key = Buffer.from(`AWS4${secretPrefix}${id}`);
+
 	for (const part of [...scope.split("/"), statement]) key = createHmac("sha256", key).update(part).digest();
 	const service = headers["x-amz-target"] === undefined ? "ec2" : "ecs";
 	const hasSession = !["instance", "task"].includes(id) || headers["x-amz-security-token"] === "session";
+
 	return key.toString("hex") === signature && scope.includes(wantedScope ?? `/${region}/${service}/`) && hasSession
 		? id
 		: undefined;

@@ -55,6 +55,7 @@ export function cloudflareStandIn(mirror?: Mirror): Api {
 		if (!allowed.includes(method === "GET" ? "read" : "write"))
 			return cloudflareError(403, 10_000, "Authentication error");
 		if (method === "POST") return (id === "batch" ? batch : create)(zone, body);
+
 		if (method === "GET") {
 			const own = [...records.values()].filter((each) => each.zone === zone);
 			return page(
@@ -65,10 +66,12 @@ export function cloudflareStandIn(mirror?: Mirror): Api {
 				5_000,
 			);
 		}
+
 		const record = records.get(id);
 		if (record === undefined) return cloudflareError(404, 81_044, "the record does not exist");
 		records.delete(id);
 		await mirror?.("remove", record.name, record.content);
+
 		return [200, JSON.stringify({ result: { id } })];
 	};
 }

@@ -91,12 +91,14 @@ for (const name of ["cloudflare", "route53"] as const) {
 			knot[action](zone, { name: owner, type: "TXT", value: text.slice(1, -1) }),
 		);
 		const right = { ...env, DISCO_ACME_WILDCARDS: "example.org" };
+
 		await site.route("photos.example.org");
 		const refused = await site.balancer({
 			...right,
 			CF_DNS_API_TOKEN: "token-for-reading",
 			AWS_SECRET_ACCESS_KEY: "wrong",
 		});
+
 		await problemOf(refused, "photos.example.org", /Authentication error|SignatureDoesNotMatch/);
 		deepStrictEqual(site.pebble.counts().orders, 0);
 		await refused.stop();

@@ -36,6 +36,7 @@ export function route53StandIn(mirror?: Mirror): Api {
 			return route53Error(400, "InvalidChangeBatch", "too many values");
 		const sets = new Map(setsOf.get(id));
 		const mirrored: Parameters<Mirror>[] = [];
+
 		for (const each of all(body.replaceAll("*", "\\052").replaceAll('"', "&quot;"), "Change")) {
 			const [action, set = "", name = "", type = ""] = ["Action", "ResourceRecordSet", "Name", "Type"].map(
 				(field) => all(each, field)[0],
@@ -49,9 +50,11 @@ export function route53StandIn(mirror?: Mirror): Api {
 			for (const value of all(set, "Value"))
 				mirrored.push([isDeletion ? "remove" : "add", name, value.replaceAll("&quot;", '"')]);
 		}
+
 		setsOf.set(id, sets);
 		for (const each of mirrored) await mirror?.(...each);
 		status = "PENDING";
+
 		return success("ChangeResourceRecordSets", info());
 	}
 
@@ -59,21 +62,25 @@ export function route53StandIn(mirror?: Mirror): Api {
 		if (verifySigner(request, body, "us-east-1/route53") === undefined)
 			return route53Error(403, "SignatureDoesNotMatch", `wrong signature\n\n${request.rawHeaders.join()}`);
 		if (pathname === "/2013-04-01/hostedzonesbyname") return listZones(query);
+
 		if (pathname === "/2013-04-01/change/C1") {
 			const response = success("GetChange", info());
 			status = "INSYNC";
 			return response;
 		}
+
 		const id = /^\/2013-04-01\/hostedzone\/(\w+)\/rrset\/?$/.exec(pathname)?.[1] ?? "";
 		const sets = setsOf.get(id);
 		if (sets === undefined) return route53Error(404, "NoSuchHostedZone", `no zone has the ID ${id}`);
 		if (request.method === "POST") return change(id, body);
+
 		const keys = [...sets.keys()]
 			.sort()
 			.filter((key) => key >= position(query.get("name") ?? "", query.get("type") ?? ""));
 		const page = keys
 			.slice(0, Number(query.get("maxitems") ?? 300))
 			.map((key) => tag("ResourceRecordSet", sets.get(key) ?? ""));
+
 		return success(
 			"ListResourceRecordSets",
 			tag("ResourceRecordSets", ...page),
@@ -115,6 +122,7 @@ function listZones(query: URLSearchParams): Answer {
 			),
 		);
 	const more = next === undefined ? "" : tag("NextDNSName", `${next.name}.`) + tag("NextHostedZoneId", next.id);
+
 	return success(
 		"ListHostedZonesByName",
 		tag("HostedZones", ...page),

@@ -49,11 +49,13 @@ function startAgent(maker: Maker, host: string, settings: object, tokens: object
 		acl: { ...acl, enable_token_persistence: true },
 		...settings,
 	};
+
 	writeFileSync(file, JSON.stringify(config));
 	chmodSync(file, 0o600);
 	const [command, ...words] = maker === "consul" ? [consul] : [process.execPath, program];
 	const started = background(command, [...words, "agent", `-config-file=${file}`]);
 	ends.push(() => started.stop("SIGKILL"));
+
 	return { ...started, dir };
 }
 
@@ -70,10 +72,12 @@ async function startPair(server: Maker, client: Maker, prefix: string) {
 	const role = { server: true, bootstrap: true };
 	const serverAgent = startAgent(server, serverHost, role, { initial_management: secrets.management });
 	const manage = (request: string, body?: object) => send(serverHost, request, secrets.management, body);
+
 	await eventually("the server knows its first token", async () => {
 		const response = await manage("GET /v1/acl/tokens").catch(() => undefined);
 		return response?.status === 200;
 	});
+
 	const permissions: Readonly<Record<string, string>> = {
 		agent: `node_prefix "" { policy = "write" } service_prefix "" { policy = "read" } key_prefix "_rexec/" { policy = "write" }`,
 		web: 'service "web" { policy = "write" }',
@@ -81,22 +85,26 @@ async function startPair(server: Maker, client: Maker, prefix: string) {
 			event "_rexec" { policy = "write" }`,
 		dns: 'node_prefix "" { policy = "read" } service "web" { policy = "read" }',
 	};
+
 	for (const [name, rules] of Object.entries(permissions)) {
 		expect(await manage("PUT /v1/acl/policy", { Name: name, Rules: rules })).toMatchObject({ status: 200 });
 		const token = { SecretID: secrets[name as keyof typeof secrets], Policies: [{ Name: name }] };
 		expect(await manage("PUT /v1/acl/token", token)).toMatchObject({ status: 200 });
 	}
 	expect(await manage("PUT /v1/agent/token/agent", { Token: secrets.agent })).toMatchObject({ status: 200 });
+
 	const clientAgent = startAgent(
 		client,
 		clientHost,
 		{ retry_join: [serverHost], retry_interval: "500ms" },
 		{ agent: secrets.agent, agent_recovery: secrets.recovery },
 	);
+
 	await eventually("the client agent has registered its node", async () => {
 		const { text } = await manage(`GET /v1/catalog/node/n${clientHost.replaceAll(".", "-")}`);
 		return text.includes("consul-network-segment");
 	});
+
 	return { serverHost, clientHost, serverAgent, clientAgent, manage };
 }
 
@@ -107,21 +115,26 @@ async function startPair(server: Maker, client: Maker, prefix: string) {
 async function expectExplanations(host: string, server: Maker): Promise<void> {
 	const { text } = await send(host, "GET /v1/acl/token/self", secrets.web);
 	const { AccessorID } = JSON.parse(text) as { readonly AccessorID: string };
+
 	const explain = async (request: string, secret: string = secrets.management, body: object = {}) => {
 		const [Method, Path] = request.split(" ");
 		const question = { AccessorID, Method, Path, Body: JSON.stringify(body) };
 		const response = await send(host, "POST /v1/acl/explain", secret, question);
 		return response.status === 200 ? JSON.parse(response.text) : response;
 	};
+
 	const node = `n${host.replaceAll(".", "-")}`;
 	const lacks = (Permission: string, Name: string) => ({ Needs: [{ Permission, Name, Allowed: false }] });
 	expect(await explain("PUT /v1/agent/leave")).toMatchObject(lacks("agent:write", node));
+
 	// The name of the service is known only from the agent's registrations.
 	expect(await explain("PUT /v1/agent/service/deregister/id-of-web")).toMatchObject({
 		Needs: [{ Permission: "service:write", Name: "web", Allowed: true }],
 	});
+
 	const refused = { status: 403, text: expect.stringContaining("lacks permission 'acl:read'") };
 	expect(await explain("PUT /v1/agent/leave", secrets.dns)).toMatchObject(refused);
+
 	if (server === "consul") {
 		const elsewhere = { status: 400, text: expect.stringContaining("the servers cannot explain requests") };
 		expect(await explain("PUT /v1/kv/app/color")).toMatchObject(elsewhere);
@@ -129,10 +142,12 @@ async function expectExplanations(host: string, server: Maker): Promise<void> {
 	}
 	expect(await explain("PUT /v1/kv/app/color", secrets.dns)).toMatchObject(refused);
 	expect(await explain("PUT /v1/session/create")).toMatchObject(lacks("session:write", node));
+
 	const env = { CONSUL_HTTP_ADDR: `${host}:8500`, CONSUL_HTTP_TOKEN: secrets.management };
 	const command = [program, "acl", "explain", "-accessor-id", AccessorID.slice(0, 8)];
 	const denied = await outcome(process.execPath, [...command, "PUT", "/v1/kv/app/color"], { env });
 	expect(denied).toMatchObject({ exitCode: 2, stdout: expect.stringContaining('Denied: key:write on "app/color"') });
+
 	const allowed = await explain("PUT /v1/catalog/register", secrets.management, {
 		Node: node,
 		SkipNodeUpdate: true,
@@ -154,11 +169,13 @@ async function expectActions(
 	const host = server === "disco" ? serverHost : clientHost;
 	const maintain = (token: string, enable = true) =>
 		send(host, `PUT ${node}/service/maintenance/id-of-web?enable=${enable}&reason=update`, token);
+
 	if (server === "consul" || client === "consul") {
 		const command = expect.stringContaining("maint -enable -service=id-of-web -reason=update");
 		expect(await maintain(secrets.web)).toMatchObject({ status: 500, text: command });
 		return;
 	}
+
 	const passing = async () => (await manage("GET /v1/health/service/web?passing")).text.includes(clientHost);
 	expect(await maintain(secrets.dns)).toMatchObject({ status: 403, text: expect.stringContaining("service:write") });
 	expect(await maintain(secrets.web)).toMatchObject({ status: 200 });

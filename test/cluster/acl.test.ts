@@ -45,14 +45,17 @@ function startAgent(maker: Maker, host: string, args: readonly string[], copiesT
 		...args,
 	];
 	const name = `n${host.replaceAll(".", "-")}`;
+
 	if (maker === "consul") {
 		const own = ["agent", `-node=${name}`, `-bind=${host}`, `-client=${host}`];
 		const agent = background(consul, [...own, ...words]);
 		ends.push(() => agent.stop("SIGKILL"));
 		return;
 	}
+
 	const agent = new ClusterAgent(name, host, words);
 	agent.start();
+
 	ends.push(async () => {
 		agent.client.close();
 		await agent.end("SIGKILL");
@@ -120,21 +123,26 @@ describe("tokens and their permissions", () => {
 	it("are the same at every server and client agent", async () => {
 		const hosts = [1, 2, 3, 4].map((number) => `${network}.${number}`);
 		const [first = "", , , last = ""] = hosts;
+
 		for (const host of hosts) {
 			const role = host === last ? [] : ["-server", "-bootstrap-expect=3"];
 			startAgent("disco", host, [...role, ...hosts.slice(0, 3).map((each) => `-retry-join=${each}`)]);
 		}
+
 		for (const host of hosts) await waitUntilReady(host);
 		const token = await createToken(last);
+
 		for (const host of hosts) {
 			// A follower learns of a change with the leader's next message.
 			await waitUntilReady(host, token.SecretID);
 			await expectPermissions(host, token);
 		}
+
 		// A token is valid immediately on the server that created it, even if that server is a follower.
 		for (const host of hosts.slice(0, 3)) {
 			await expectPermissions(host, await create(host, "/v1/acl/token", { Roles: [{ Name: "r" }] }));
 		}
+
 		await send(first, "DELETE", `/v1/acl/token/${token.AccessorID}`);
 		for (const host of hosts.slice(0, 3)) {
 			await eventually(`${host} has deleted the token`, async () => {
@@ -167,22 +175,27 @@ describe("tokens and their permissions", () => {
 		const [near, far] = [`${prefix}.1`, `${prefix}.2`];
 		startAgent(primary, near, ["-server", "-bootstrap-expect=1", "-datacenter=dc1"]);
 		await waitUntilReady(near);
+
 		const joining = [`-retry-join-wan=${near}`, "-retry-interval-wan=500ms"];
 		startAgent(secondary, far, ["-server", "-bootstrap-expect=1", "-datacenter=dc2", ...joining]);
 		await waitUntilReady(far);
+
 		const token = await createToken(near);
 		const isKnown = async () =>
 			(await send(far, "GET", "/v1/acl/token/self", undefined, token.SecretID)).status === 200;
 		await eventually("the token is copied", isKnown);
+
 		for (const path of ["policy/name/web", "role/name/r"]) {
 			await eventually(`${path} is copied`, async () => (await send(far, "GET", `/v1/acl/${path}`)).status === 200);
 		}
+
 		await expectPermissions(far, token);
 		// Global tokens are created in the primary datacenter, local ones where the request arrives.
 		const global = await create(far, "/v1/acl/token", {});
 		const local = await create(far, "/v1/acl/token", { Local: true });
 		expect(await send(near, "GET", `/v1/acl/token/${global.AccessorID}`)).toMatchObject({ status: 200 });
 		expect(await send(near, "GET", `/v1/acl/token/${local.AccessorID}`)).toMatchObject({ status: 403 });
+
 		await send(near, "DELETE", `/v1/acl/token/${token.AccessorID}`);
 		await eventually("the token is deleted", async () => !(await isKnown()));
 	});
@@ -193,27 +206,34 @@ describe("tokens and their permissions", () => {
 			const [near, far, client] = [`${prefix}.1`, `${prefix}.2`, `${prefix}.3`];
 			startAgent(primary, near, ["-server", "-bootstrap-expect=1", "-datacenter=dc1"], false);
 			await waitUntilReady(near);
+
 			const joining = [`-retry-join-wan=${near}`, "-retry-interval-wan=500ms"];
 			startAgent("disco", far, ["-server", "-bootstrap-expect=1", "-datacenter=dc2", ...joining], false);
 			startAgent("disco", client, ["-datacenter=dc2", `-retry-join=${far}`], false);
 			for (const host of [far, client]) await waitUntilReady(host);
+
 			const token = await createToken(near);
 			const unknown = "0f6a6bd5-6a39-4d2b-8c88-3b3d5b0f5d52";
+
 			for (const host of [far, client]) {
 				await expectPermissions(host, token);
 				expect(await send(host, "GET", "/v1/kv/a", undefined, unknown)).toEqual({ status: 403, body: "ACL not found" });
 			}
+
 			const seen = async (secret: string) => (await send(far, "GET", "/v1/health/service/web", undefined, secret)).body;
 			await eventually("web is in the catalog", async () => (await seen(token.SecretID)).includes('"Service":"web"'));
 			expect(await seen("")).toBe("[]");
 			expect(await send(far, "GET", `/v1/acl/token/${token.AccessorID}`)).toMatchObject({ status: 200 });
+
 			// A policy change takes effect as soon as it is replicated.
 			const { ID } = JSON.parse((await send(near, "GET", "/v1/acl/policy/name/web")).body) as Created;
 			await create(near, `/v1/acl/policy/${ID}`, { Name: "web", Rules: 'service "db" { policy = "write" }' });
+
 			await eventually("the policy is copied", async () => {
 				const registered = await send(far, "PUT", "/v1/agent/service/register", { Name: "db" }, token.SecretID);
 				return registered.status === 200;
 			});
+
 			await send(near, "DELETE", `/v1/acl/token/${token.AccessorID}`);
 			await eventually("the token is unknown", async () => {
 				return (await send(far, "GET", "/v1/agent/services", undefined, token.SecretID)).status === 403;

@@ -40,6 +40,7 @@ it(
 		const leader = await cluster.leader();
 		const [away, other] = cluster.servers.filter((server) => server !== leader) as [ClusterAgent, ClusterAgent];
 		const load = new Load("written", [leader, other, cluster.clientAgent], writersPerAgent);
+
 		try {
 			await load.acknowledgedBy([leader, other], 10);
 			const knownIndex = await lastIndex(away);
@@ -56,6 +57,7 @@ it(
 		} finally {
 			await load.stop();
 		}
+
 		await eventually("it has everything", async () => (await load.missingAt(away, "stale")).length === 0);
 		const states = await eventually("the servers hold the same", async () => {
 			const all = await Promise.all(
@@ -65,6 +67,7 @@ it(
 			);
 			return new Set(all).size === 1 && all;
 		});
+
 		expect(states).toHaveLength(3);
 		process.stdout.write(
 			`${load.acknowledged.size} writes beside a follower far behind, ${load.failedCount} failed, none lost\n`,

@@ -136,10 +136,12 @@ export async function startCluster(prefix: string, options: ClusterOptions = {})
 			}
 			return false;
 		};
+
 		// With the default timeouts, each election round takes up to ten seconds.
 		await eventually("a leader", isKnown, 60_000).catch((error: unknown) => {
 			throw new Error(agents.map((each) => each.output()).join("\n"), { cause: error });
 		});
+
 		return found as ClusterAgent;
 	}
 

@@ -40,9 +40,11 @@ async function startConsul(node: "k1" | "k2", token: string, ...options: readonl
 		...options,
 		"client",
 	);
+
 	await succeed("sh", ["-c", script]);
 	const own = [`-bind=${hosts[node]}`, `-client=${hosts[node]}`, `-data-dir=${join(dir, `${node}-data`)}`];
 	running.push(background(consul, ["agent", `-config-dir=${files}`, ...own]));
+
 	const client = clientOf(`${hosts[node]}:8500`, token);
 	await eventually(`${node} has a server`, async () => (await client.status.leader()) !== "");
 	return client;

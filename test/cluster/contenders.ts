@@ -45,6 +45,7 @@ export class Contenders {
 		const { session: sessions } = agent.client;
 		let session: string | undefined;
 		let inDoubt: string | undefined;
+
 		while (!this.#over) {
 			try {
 				if (inDoubt !== undefined) await sessions.destroy(inDoubt);

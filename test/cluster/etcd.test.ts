@@ -47,10 +47,12 @@ describe("three servers without disks whose log is in etcd", () => {
 		const { Servers } = await leader.client.operator.raftConfiguration();
 		const id = Servers.find(({ Node }) => Node === follower.name)?.ID ?? "";
 		expect(await disco("operator", "raft", "transfer-leader", http, `-id=${id}`)).toMatchObject({ exitCode: 0 });
+
 		// The third server may still report the previous leader.
 		expect(await cluster.leader([follower])).toBe(follower);
 		const removed = await disco("operator", "raft", "remove-peer", http, `-address=${leader.serverAddress}`);
 		expect(removed).toMatchObject({ exitCode: 1, text: expect.stringContaining("servers do not vote") });
+
 		await eventually("the new leader has heard from every server", async () => {
 			const status = await disco("status", `-http-addr=${leader.host}:8500`);
 			expect(status).toMatchObject({ exitCode: 0, text: expect.stringMatching(/2 may fail.*Engine: +etcd 3\./s) });
@@ -62,11 +64,13 @@ describe("three servers without disks whose log is in etcd", () => {
 		const dir = temporaryDir();
 		const raft = await startAgent(`${prefix}.5`, { dir: join(dir, "raft") });
 		const { client, host } = cluster.clientAgent;
+
 		const move = async (from: string, to: string) => {
 			const file = join(dir, "state.snap");
 			expect(await disco("snapshot", "save", `-http-addr=${from}`, file)).toMatchObject({ exitCode: 0 });
 			expect(await disco("snapshot", "restore", `-http-addr=${to}`, file)).toMatchObject({ exitCode: 0 });
 		};
+
 		try {
 			await raft.client.kv.put("moved", "to etcd");
 			const { value: before } = await raft.client.kv.get("moved");

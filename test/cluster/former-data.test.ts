@@ -5,7 +5,7 @@ import { afterEach, expect, it } from "vitest";
 import { start, temporaryDir } from "../agent/support.ts";
 import { eventually, succeed } from "../support/programs.ts";
 import { startCluster, type TestCluster } from "./cluster.ts";
-import { readStoredState, previousAnswers, previousArchive, previousPrefix } from "./former-data.ts";
+import { previousAnswers, previousArchive, previousPrefix, readStoredState } from "./former-data.ts";
 
 // Uses this build to open data directories that servers of the previous build wrote (record-former-data.ts).
 

@@ -17,6 +17,7 @@ export async function fillCluster(client: Client): Promise<void> {
 				{ CheckID: "service:db", Name: "db", Status: name === "db-1" ? "passing" : "critical", ServiceID: "db" },
 			],
 		});
+
 	const keeper = await client.session.create({ Node: "db-1", Name: "keeper", LockDelay: "1s", NodeChecks: [] });
 	const leaver = await client.session.create({ Node: "db-2", Behavior: "delete", NodeChecks: [] });
 	await client.kv.put("locks/kept", "of keeper", { acquire: keeper });

@@ -111,14 +111,17 @@ describe("one server", () => {
 		const ours = server("s1", `${network}.11`, ["-bootstrap"]);
 		await leads(ours);
 		await ours.client.kv.put("whose", "ours");
+
 		const other = server("s2", `${network}.12`, ["-bootstrap"]);
 		await leads(other);
 		await other.client.kv.put("whose", "theirs");
 		await other.client.agent.join(ours.host);
+
 		for (const each of [ours, other])
 			await soon(each, "it says so", async () =>
 				/refused to add a server to the cluster: server=s[12].*another cluster/.test(each.output()),
 			);
+
 		await waitForVoters(ours, [ours]);
 		await waitForVoters(other, [other]);
 		expect((await ours.client.kv.raw("whose")).value?.toString()).toBe("ours");
@@ -140,19 +143,24 @@ describe("servers of the real Consul", () => {
 		await leads(ours);
 		startConsul("c1", `${network}.22`, [`-retry-join=${network}.21`, "-retry-interval=500ms"]);
 		startConsul("c2", `${network}.23`, ["-bootstrap", "-node-meta=alone:yes"]);
+
 		const joiner = server("s2", `${network}.24`, [`-retry-join=${network}.23`]);
 		for (const each of [ours, joiner])
 			await soon(each, "it says so", async () => /a Consul server is in the pool.*: server=c[12]/.test(each.output()));
+
 		const theirs = new ClusterAgent("c2", `${network}.23`, []);
 		ends.push(async () => theirs.client.close());
+
 		await eventually("Consul's leader takes ours for one of its servers", async () => {
 			const { Servers } = await theirs.client.operator.raftConfiguration();
 			return Servers.some(({ Node, Voter }) => Node === "s2" && !Voter);
 		});
+
 		await soon(joiner, "it refuses", async () =>
 			/refusing Raft calls from another server: .*it is not a disco server/.test(joiner.output()),
 		);
 		expect((await joiner.client.agent.self()).Stats?.["raft"]?.["last_log_index"]).toBe("0");
+
 		await waitForVoters(ours, [ours]);
 		await ours.client.kv.put("still", "there");
 	}, 60_000);

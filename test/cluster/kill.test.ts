@@ -22,6 +22,7 @@ describe("three servers and a client agent", () => {
 		async () => {
 			const load = new Load("written", [...cluster.servers, cluster.clientAgent], writersPerAgent);
 			const resumedMs: number[] = [];
+
 			for (let kill = 0; kill < killsMax; kill++) {
 				const leader = await cluster.leader();
 				// Usually kill the leader, because that is most disruptive, and sometimes another server.
@@ -35,9 +36,11 @@ describe("three servers and a client agent", () => {
 				// Before the next one is killed, the server must have caught up with all writes.
 				await cluster.isBack(victim);
 			}
+
 			await load.stop();
 			for (const agent of [...cluster.servers, cluster.clientAgent])
 				expect(await load.missingAt(agent, "consistent"), `lost, as ${agent.name} sees it`).toEqual([]);
+
 			resumedMs.sort((a, b) => a - b);
 			const median = resumedMs[Math.floor(resumedMs.length / 2)];
 			process.stdout.write(

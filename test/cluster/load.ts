@@ -43,6 +43,7 @@ export class Load {
 		const calledMs = performance.now();
 		let listener: Listener | undefined;
 		let timer: NodeJS.Timeout | undefined;
+
 		try {
 			return await new Promise<number>((resolve, reject) => {
 				let firstMs: number | undefined;

@@ -110,6 +110,7 @@ describe("disco migrate", () => {
 	function startWriters(group: string): void {
 		let isOver = false;
 		let pauseMs = 0;
+
 		const write = async (writer: number) => {
 			let writtenMs = performance.now();
 			for (let number = 0; !isOver; number++) {
@@ -126,6 +127,7 @@ describe("disco migrate", () => {
 				await new Promise((done) => setTimeout(done, 5));
 			}
 		};
+
 		const ended = Promise.all([0, 1, 2, 3].map(write));
 		writers = {
 			stop: async () => {
@@ -145,6 +147,7 @@ describe("disco migrate", () => {
 	beforeAll(async () => {
 		startServers("old");
 		startConsul("app", hosts.client, [`-retry-join=${hosts.old[0]}`, "-retry-interval=500ms"]);
+
 		for (const [at, host] of hosts.new.slice(0, newServers).entries()) {
 			const own = [
 				`-node=new-${at}`,
@@ -163,9 +166,11 @@ describe("disco migrate", () => {
 			];
 			running.push(background(process.execPath, [program, "agent", ...own, ...among, "-log-level=warn"]));
 		}
+
 		user = createClient({ address: `${hosts.client}:8500`, token: tokens.old });
 		await eventually("the client agent's node", async () => (await user.catalog.nodes()).value.length === 4, 60_000);
 		await newLeader();
+
 		const fresh = createClient({ address: `${hosts.new[0]}:8500`, token: tokens.new });
 		await eventually("the management token of the new servers", () => fresh.agent.self()).finally(() => fresh.close());
 	});
@@ -180,9 +185,11 @@ describe("disco migrate", () => {
 		await user.agent.registerService({ Name: "web", Port: 80 });
 		const session = await user.session.create({ Name: "holder", TTL: "300s", LockDelay: "0s" });
 		expect(await user.kv.put("lock", "held", { acquire: session })).toBe(true);
+
 		const leader = ((await user.status.leader()) ?? "").split(":")[0] ?? "";
 		await fill();
 		startWriters("in");
+
 		const follower = hosts.old.find((host) => host !== leader) ?? "";
 		const refused = await outcome(process.execPath, disco(`-from=${follower}:8500`));
 		expect(refused.stdout).toMatch(/^OLD_LEADER_NEEDED: /m);
@@ -190,14 +197,17 @@ describe("disco migrate", () => {
 		expect(await succeed(process.execPath, disco(`-from=${leader}:8500`))).toMatch(
 			/The migration can begin[\s\S]*2\. Stop Consul/,
 		);
+
 		const waiting = user.kv.get("later", { index: (await user.kv.get("lock")).index, waitMs: 60_000 });
 		const args = disco("-run", `-stop=${stop}`, `-file=${join(dir, "moved.snap")}`);
 		const said = await runMigration(args, async () => (await user.status.leader()) ?? "");
 		expect(said).toMatch(/^Done: the datacenter uses the new servers/m);
+
 		await eventually("a write", () => user.kv.put("later", "2"));
 		await waiting;
 		expect(await lostWrites()).toEqual([]);
 		expect((await user.kv.get("lock")).value?.Session).toBe(session);
+
 		await user.session.renew(session);
 		expect((await user.health.service("web")).value).toHaveLength(1);
 	}, 180_000);
@@ -208,13 +218,16 @@ describe("disco migrate", () => {
 			const token = await user.session.create({ Name: "later", LockDelay: "0s" });
 			expect(await user.kv.put("lock-2", "held", { acquire: token })).toBe(true);
 			startServers("back");
+
 			const back = createClient({ address: `${hosts.back[0]}:8500` });
 			await eventually("a leader of Consul's new servers", async () => (await back.status.leader()) !== "");
 			back.close();
 			startWriters("out");
+
 			const own = [`-http-addr=${hosts.back[0]}:8500`, `-token=${tokens.old}`, "-run", `-stop=${stop}`];
 			const said = await runMigration([program, "migrate", ...own, `-file=${join(dir, "back.snap")}`], newLeader);
 			expect(said).toMatch(/^Done: the datacenter uses the new servers/m);
+
 			await eventually("a write", () => user.kv.put("later", "3"));
 			expect((await user.kv.get("lock-2")).value?.Session).toBe(token);
 			expect(await lostWrites()).toEqual([]);

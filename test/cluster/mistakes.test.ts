@@ -33,6 +33,7 @@ async function stop(agent: ClusterAgent, signal: NodeJS.Signals): Promise<void> 
 async function waitForVoters(agent: ClusterAgent, wanted: Readonly<Record<string, number>>): Promise<void> {
 	const expected = Object.entries(wanted).map(([name, number]) => `${name} ${addressOf(number)}:8300`);
 	let last = "";
+
 	const seen = eventually(
 		"the voters",
 		async () => {
@@ -43,6 +44,7 @@ async function waitForVoters(agent: ClusterAgent, wanted: Readonly<Record<string
 		},
 		60_000,
 	);
+
 	await seen.catch((error: unknown) => {
 		throw new Error(`${last}\n${agent.output()}`, { cause: error });
 	});

@@ -59,6 +59,7 @@ describe("servers whose network falls apart", () => {
 		const histories = new Histories(`${prefix}/history`, agents);
 		const contenders = new Contenders(`${prefix}/lock`, agents);
 		const begunMs = performance.now();
+
 		try {
 			await load.acknowledgedBy(agents, 10);
 			const leading = await leader();
@@ -75,6 +76,7 @@ describe("servers whose network falls apart", () => {
 			await networks.heal();
 			await Promise.all([load.stop(), register.stop(), histories.stop(), contenders.stop()]);
 		}
+
 		await eventually("one leader that all agree on", async () => {
 			const selves = await Promise.all(servers.map(({ client }) => client.agent.self()));
 			const seen = await Promise.all(servers.map(({ client }) => client.status.leader()));
@@ -82,6 +84,7 @@ describe("servers whose network falls apart", () => {
 				selves.filter(({ Stats }) => Stats?.["consul"]?.["leader"] === "true").length === 1 && new Set(seen).size === 1
 			);
 		});
+
 		await eventually("the servers hold the same", async () => {
 			const states = await Promise.all(
 				servers.map(async ({ client }) => {
@@ -91,6 +94,7 @@ describe("servers whose network falls apart", () => {
 			);
 			return new Set(states).size === 1;
 		});
+
 		for (const server of servers)
 			expect(await load.missingAt(server, "stale"), `lost, as ${server.name} sees it`).toEqual([]);
 		expect(register.stale).toEqual([]);
@@ -98,6 +102,7 @@ describe("servers whose network falls apart", () => {
 		expect(histories.impossible()).toEqual([]);
 		expect(histories.readCount).toBeGreaterThan(0);
 		expect(contenders.overlaps()).toEqual([]);
+
 		process.stdout.write(
 			`${expect.getState().currentTestName}: ${load.acknowledged.size} acknowledged writes, ${load.failedCount} failed, none lost; ${register.readsCount} consistent reads, ${histories.readCount} others, ${contenders.holds.length} holds of the lock; ${Math.round(performance.now() - begunMs)} ms\n`,
 		);

@@ -16,6 +16,7 @@ async function previousCheckout(commit: string): Promise<string> {
 	const dir = join(cache, commit);
 	if (existsSync(dir)) return dir;
 	mkdirSync(cache, { recursive: true });
+
 	const work = mkdtempSync(`${dir}-`);
 	try {
 		const archive = join(work, "source.tar");
@@ -32,6 +33,7 @@ async function previousCheckout(commit: string): Promise<string> {
 	} finally {
 		rmSync(work, { recursive: true, force: true });
 	}
+
 	return dir;
 }
 

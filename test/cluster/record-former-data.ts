@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { temporaryDir } from "../agent/support.ts";
 import { succeed } from "../support/programs.ts";
 import { startCluster } from "./cluster.ts";
-import { readStoredState, fillCluster, previousAnswers, previousArchive, previousPrefix } from "./former-data.ts";
+import { fillCluster, previousAnswers, previousArchive, previousPrefix, readStoredState } from "./former-data.ts";
 import { previousBuild } from "./previous-build.ts";
 
 const dir = temporaryDir();

@@ -102,23 +102,28 @@ describe("a cluster that has lost its servers", () => {
 			const client = await managementClient("s1");
 			for (const name of others) start(name, "join", "disco-join-1-used");
 			const other = await managementClient("s2");
+
 			await eventually("the former cluster has a leader", async () => {
 				const leader = await other.status.leader();
 				return leader !== "" && !leader.startsWith(hosts.s1);
 			});
+
 			await add("s4", "server");
 			await eventually("s4 has a copy", async () => {
 				const { Servers: servers } = await client.operator.autopilotHealth();
 				return servers.some(({ Name: name }) => name === "s4");
 			});
 			expect([await textOf(client, "a"), await textOf(client, "b")]).toEqual(["1", "2"]);
+
 			const { Servers: servers } = await client.operator.autopilotHealth();
 			expect(servers.map(({ Name: name }) => name).toSorted()).toEqual(["s1", "s4"]);
 			await stop(...others);
+
 			// The server is still running when it is removed from the cluster.
 			const removed = await outcome(process.execPath, [program, "cluster", "remove", "s4"], { env: env() });
 			expect([removed.exitCode, removed.stderr]).toEqual([0, expect.not.stringContaining("gossip")]);
 			expect((await client.operator.autopilotHealth()).Servers.map(({ Name: name }) => name)).toEqual(["s1"]);
+
 			await stop("s4");
 		},
 		240_000,
@@ -129,10 +134,12 @@ describe("a cluster that has lost its servers", () => {
 		await copyFile(join(dir, "s1", "cluster", "identity.json"), join(dir, "identity.json"));
 		const { gossipKey } = JSON.parse(await readFile(join(dir, "identity.json"), "utf8"));
 		expect(JSON.parse(await readFile(join(dir, "c1", "serf", "local.keyring"), "utf8"))).toEqual([gossipKey]);
+
 		await stop("s1");
 		await rm(join(dir, "s1"), { recursive: true });
 		await rm(join(dir, ".config"), { recursive: true });
 		start("s1", "init", `-restore=${join(dir, "backup.snap")}`, `-restore-identity=${join(dir, "identity.json")}`);
+
 		const client = await eventually("the new management token", () => managementClient("c1"));
 		await eventually("c1 has a server", async () => (await textOf(client, "b")) === "2");
 		await eventually("c1 in the pool", async () =>

@@ -63,12 +63,14 @@ describe("a second datacenter from disco cluster token create datacenter", () =>
 			async () => (await clients.s1.kv.put("a", "1", { datacenter: "dc2" })) === true,
 		);
 		expect(await valueAt("s2", "a")).toBe("1");
+
 		await clients.s2.kv.put("b", "2", { datacenter: "dc1" });
 		expect(await valueAt("s1", "b")).toBe("2");
 		const stranger = await outcome(process.execPath, [program, "kv", "get", "-datacenter=dc2", "a"], {
 			env: { ...env(), CONSUL_HTTP_TOKEN: "", HOME: "/nowhere" },
 		});
 		expect(stranger.exitCode).toBe(1);
+
 		const resolver = new Resolver();
 		resolver.setServers([`${hosts.s2}:8600`]);
 		expect(await resolver.resolve4("consul.service.dc1.consul")).toEqual([hosts.s1]);

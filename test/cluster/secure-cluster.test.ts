@@ -45,6 +45,7 @@ function startLoad() {
 	let isStopped = false;
 	const other = createClient({ ...profile, address: `${hosts.s2}:8500` });
 	const errors: string[] = [];
+
 	const run = async (through: Client) => {
 		for (let at = 0; !isStopped; at++) {
 			try {
@@ -56,6 +57,7 @@ function startLoad() {
 			await new Promise((resolve) => setTimeout(resolve, 10));
 		}
 	};
+
 	const ended = Promise.all([client, other].map(run));
 	return {
 		async stop() {
@@ -111,12 +113,14 @@ describe("a cluster from disco cluster init and join", () => {
 			own.close();
 			return responses.filter(({ Allow }) => Allow).map(({ Resource, Access }) => `${Resource}:${Access}`);
 		};
+
 		expect(await permissions("registrator")).toEqual(["service:read", "service:write"]);
 		expect(await permissions("template")).toEqual(["service:read", "node:read"]);
 		const url = await eventually(
 			"the address",
 			() => /Web UI.*(http:\S+)/.exec(running.get(name)?.output() ?? "")?.[1],
 		);
+
 		expect(url).toBe(`http://${hosts[name]}:8500/ui/`);
 		expect((await fetch(url)).status).toBe(200);
 	});
@@ -183,6 +187,7 @@ describe("a cluster from disco cluster init and join", () => {
 			await eventually("c1 has failed", async () => !(await aliveNames()).includes("c1"));
 			const load = startLoad();
 			await disco("cluster", "rotate", "gossip");
+
 			const { ID: previous } = await client.membership.authority();
 			expect(await disco("cluster", "rotate", "ca")).toMatch(/^c1 +20/m);
 			start("c1", "join", "disco-join-1-used");
@@ -190,6 +195,7 @@ describe("a cluster from disco cluster init and join", () => {
 			await eventually("the old authority is gone", async () => (await client.membership.authority()).Step === "none");
 			expect(await load.stop()).toEqual([]);
 			expect((await client.membership.authority()).ID).not.toBe(previous);
+
 			for (const name of ["s1", "s2", "c1"]) {
 				const path = join(dir, name, "cluster", "identity.json");
 				await eventually(
@@ -205,21 +211,26 @@ describe("a cluster from disco cluster init and join", () => {
 		const keyrings = () => eventually("the keys of all agents", () => client.operator.keyrings());
 		const before = await keyrings();
 		await add("s3", "server");
+
 		const tokensOfC1 = async () =>
 			(await client.acl.tokens()).value.filter(({ Description }) => Description.endsWith("node c1"));
 		expect(await tokensOfC1()).toHaveLength(5);
+
 		await client.kv.put("disco/routes/state/links/c1", "its balancer's certificate");
 		await disco("cluster", "remove", "c1");
 		expect((await client.kv.get("disco/routes/state/links/c1")).value).toBeUndefined();
 		expect(await tokensOfC1()).toEqual([]);
 		expect(await disco("cluster", "status")).toMatch(/^c1 +client +removed/m);
+
 		const [after] = await keyrings();
 		expect(Object.keys(after?.Keys ?? {})).toHaveLength(1);
 		expect(after?.Keys).not.toEqual(before[0]?.Keys);
+
 		const kept = JSON.parse(await readFile(join(dir, "c1", "serf", "local.keyring"), "utf8"));
 		expect(kept).toEqual(Object.keys(before[0]?.Keys ?? {}));
 		await running.get("c1")?.stop("SIGKILL");
 		start("c1", "join", "disco-join-1-used");
+
 		// It still has the old key, so no agent replies to it.
 		await eventually("c1 cannot join", () => running.get("c1")?.output().includes("join failed"));
 		expect(await aliveNames()).toEqual(expect.not.arrayContaining(["c1"]));
@@ -248,14 +259,17 @@ describe("a cluster from disco cluster init and join", () => {
 		const open = await connectWith(previous);
 		const closed = once(open, "close");
 		expect(await disco("cluster", "rotate", "ca", "-now")).toContain("The old one has been removed.");
+
 		await closed;
 		await expect(connectWith(previous)).rejects.toThrow();
+
 		for (const name of ["s1", "s2"] as const)
 			await eventually(`${name} trusts only the new authority`, async () => {
 				const { authorities } = await identityOf(name);
 				return authorities.length === 1 && !previous.authorities.includes(authorities[0]);
 			});
 		expect(await disco("kv", "put", "after", "1")).toContain("after");
+
 		const status = JSON.parse(await disco("cluster", "status", "-format=json"));
 		expect(status.Authority).toMatchObject({ Step: "none", Waiting: [] });
 		expect(status.Agents).toContainEqual(expect.objectContaining({ Node: "s2", State: "alive" }));

@@ -121,11 +121,13 @@ export class SeparateNetworks {
 		const device = this.#device;
 		await succeed("ip", ["netns", "add", this.#hub]);
 		await this.#run(this.#hub, ["ip link add br0 type bridge", "ip link set br0 up"]);
+
 		const toHub = ["peer", "name", "up0", "netns", this.#hub];
 		await succeed("ip", ["link", "add", device, "type", "veth", ...toHub]);
 		await this.#run(this.#hub, ["ip link set up0 master br0", "ip link set up0 up"]);
 		await succeed("ip", ["addr", "add", `${this.prefix}.254/24`, "dev", device]);
 		await succeed("ip", ["link", "set", device, "up"]);
+
 		for (const number of this.#numbers()) {
 			const machine = this.#machine(number);
 			await succeed("ip", ["netns", "add", machine]);

@@ -133,12 +133,14 @@ describe("agents that verify everything", () => {
 		// Only this agent gives up early. The others must be able to wait for an election.
 		const plain = ours("plain", 5, "", [joinFirst, "-hcl", 'performance { rpc_hold_timeout = "1s" }']);
 		const rogue = ours("rogue", 6, tlsSettings("dc1-client-consul-0"), ["-server", joinFirst]);
+
 		const said = (agents: readonly ClusterAgent[], pattern: RegExp) =>
 			eventually(`${pattern} in a log`, () => agents.some((each) => pattern.test(each.output()))).catch(
 				(error: unknown) => {
 					throw new Error([...agents, rogue].map((each) => each.output()).join("\n"), { cause: error });
 				},
 			);
+
 		await said(servers, /\[WARN\] +agent\.tls: refused a connection to the server port: .*does not use TLS/);
 		await said(
 			servers,
@@ -146,6 +148,7 @@ describe("agents that verify everything", () => {
 				String.raw`\[WARN\] +agent\.tls: failed to connect to a server over TLS: server=${prefix}.6:8300 .*(?:different name|wrong role)`,
 			),
 		);
+
 		await expect(plain.client.kv.raw("of/s1")).rejects.toThrow();
 		const peers = await client.client.operator.raftConfiguration();
 		expect(
@@ -153,6 +156,7 @@ describe("agents that verify everything", () => {
 				.map(({ Node }) => Node)
 				.sort(),
 		).toEqual(["s1", "s2", "s3"]);
+
 		await expectServing(client.client, (servers[0] as ClusterAgent).client, "still");
 		await rogue.end("SIGKILL");
 	});
@@ -164,10 +168,12 @@ describe("agents that verify everything", () => {
 		const held = client.client.kv.raw("held", { index, waitMs: 60_000 });
 		for (const end of [".pem", "-key.pem"]) writeFileSync(join(dir, `s3${end}`), "");
 		await expect(third.client.agent.reload()).rejects.toThrow(/s3\.pem has no certificate/);
+
 		for (const end of [".pem", "-key.pem"]) copyFileSync(join(dir, `dc1-server-consul-2${end}`), join(dir, `s3${end}`));
 		await third.client.agent.reload();
 		await eventually("written", () => client.client.kv.put("held", "1"));
 		expect((await held).value?.toString()).toBe("1");
+
 		await third.end("SIGKILL");
 		third.start();
 		await eventually(

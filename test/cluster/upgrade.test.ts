@@ -84,13 +84,16 @@ longIt("a cluster of 0.1.0 gets its first tokens only when every server can stor
 	const build = await previousBuild();
 	const secret = "6e0f2c1a-2f35-4b43-9d3c-6a1f0d1c9b7e";
 	const tokens = `tokens { initial_management = "${secret}" agent = "${secret}" }`;
+
 	// The previous build accepts this configuration but ignores it.
 	const args = ["-hcl", `acl { enabled = true default_policy = "allow" ${tokens} }`];
 	const other = await startCluster(newNetwork(), { build, args });
+
 	const statusAt = async ({ host }: ClusterAgent) => {
 		const headers = { "X-Consul-Token": secret };
 		return (await fetch(`http://${host}:8500/v1/acl/token/self`, { headers })).status;
 	};
+
 	try {
 		const [last, ...others] = other.servers as [ClusterAgent, ...ClusterAgent[]];
 		for (const server of others) {

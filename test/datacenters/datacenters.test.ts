@@ -58,6 +58,7 @@ describe.each(worlds)("with a datacenter of $other", ({ other, consul: program, 
 			.trim()
 			.split("\n")
 			.map((line) => line.split(/\s{2,}/));
+
 		expect(rows).toEqual([
 			["Node", "Address", "Status", "Type", "Build", "Protocol", "DC", "Partition", "Segment", "Disco"],
 			["dc1-s1.dc1", `${near}.1:8302`, "alive", "server", expect.any(String), "2", "dc1", "default", "<all>", version],
@@ -75,6 +76,7 @@ describe.each(worlds)("with a datacenter of $other", ({ other, consul: program, 
 				program === undefined ? version : "-",
 			],
 		]);
+
 		for (const { agent, home, away } of askers()) {
 			expect(await agent.client.catalog.datacenters()).toEqual([home.name, away.name]);
 			expect(await agent.about(away.name).status.peers()).toHaveLength(away.servers.length);
@@ -251,20 +253,24 @@ describe.each(worlds)("with a datacenter of $other", ({ other, consul: program, 
 		await server.about("dc1").kv.put("still", "here");
 		await server.client.kv.put("kept", "1");
 		await server.end();
+
 		for (const agent of agents) {
 			await expect(agent.about("dc2").kv.get("kept")).rejects.toThrow("Remote DC has no server currently reachable");
 			await expect(agent.about("dc2").kv.put("kept", "2")).rejects.toThrow("Remote DC");
 			expect(await agent.client.kv.put("still", "there")).toBe(true);
 		}
+
 		await eventually("gossip takes it for failed", async () => {
 			const members = await dc1.servers[0].client.agent.members({ wan: true });
 			return members.some(({ Name, Status }) => Name === "dc2-s1.dc2" && Status === 4);
 		});
+
 		for (const agent of agents) {
 			await expect(agent.about("dc2").kv.get("kept")).rejects.toThrow("Remote DC has no server currently reachable");
 			expect(await agent.client.catalog.datacenters()).toEqual(["dc1", "dc2"]);
 			expect((await agent.client.kv.get("still")).value).toBeDefined();
 		}
+
 		server.start();
 		for (const agent of agents) {
 			// Consul serves other reads as soon as it becomes leader, even before it has applied its log.
@@ -277,6 +283,7 @@ describe.each(worlds)("with a datacenter of $other", ({ other, consul: program, 
 	it("a datacenter that was forced to leave is unknown", async () => {
 		await Promise.all([...dc2.servers, dc2.clientAgent].map((agent) => agent.end()));
 		const [first] = dc1.servers;
+
 		await eventually("it has left", async () => {
 			await first.command("force-leave", "-wan", "dc2-s1.dc2");
 			for (const { client } of dc1.servers) {
@@ -285,6 +292,7 @@ describe.each(worlds)("with a datacenter of $other", ({ other, consul: program, 
 			}
 			return true;
 		});
+
 		for (const agent of [...dc1.servers, dc1.clientAgent]) {
 			await expect(agent.about("dc2").kv.get("a")).rejects.toThrow("No path to datacenter");
 			expect(await agent.client.catalog.datacenters()).toEqual(["dc1"]);

@@ -98,6 +98,7 @@ export async function startDatacenter(
 	// machine. Consul's first server waits for a timeout.
 	const raft =
 		consul === undefined ? 'autopilot { server_stabilization_time = "0s" }' : "performance { raft_multiplier = 1 }";
+
 	const agent = (node: string, number: number, role: readonly string[]) => {
 		const host = `${prefix}.${number}`;
 		const words: readonly [string, ...string[]] = consul === undefined ? [process.execPath, program] : [consul];
@@ -117,6 +118,7 @@ export async function startDatacenter(
 			...role,
 		]);
 	};
+
 	const servers = Array.from({ length: count }, (_, at) =>
 		agent(`${name}-s${at + 1}`, at + 1, [
 			"-server",
@@ -126,11 +128,13 @@ export async function startDatacenter(
 	);
 	const clientAgent = agent(`${name}-c`, 9, []);
 	const all = [...servers, clientAgent];
+
 	const close = async () => {
 		for (const each of all) each.closeClients();
 		await Promise.all(all.map((each) => each.end()));
 		await rm(dir, { recursive: true, force: true });
 	};
+
 	for (const each of all) each.start();
 	try {
 		await eventually(`all agents of ${name} answer`, async () => {
@@ -143,5 +147,6 @@ export async function startDatacenter(
 		await close();
 		throw new Error(outputs, { cause: error });
 	}
+
 	return { name, servers: servers as unknown as TestDatacenter["servers"], clientAgent, close };
 }

@@ -37,6 +37,7 @@ describe("DNS answers match the real Consul's", () => {
 				startFuzzAgent([process.execPath, "dist/disco.js"], hosts.ours, world),
 				startFuzzAgent([consul], hosts.theirs, world),
 			]);
+
 			try {
 				for (let asked = 0; asked < questions; asked++) {
 					const question = randomQuestion(random, world.vocabulary);

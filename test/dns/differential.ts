@@ -28,6 +28,7 @@ export async function difference(
 ): Promise<string | undefined> {
 	const union = { ours: new Set<string>(), theirs: new Set<string>() };
 	let last = "";
+
 	for (let attempt = 0; attempt < attemptsMax; attempt++) {
 		const packet = questionPacket(question, Math.floor(random.next() * 65_536));
 		const exchange = question.tcp ? overTcp : overUdp;
@@ -43,6 +44,7 @@ export async function difference(
 		// A missing answer is never random.
 		if ((our === undefined || their === undefined) && attempt > 0) break;
 	}
+
 	const onlyOurs = [...union.ours].filter((fact) => !union.theirs.has(fact));
 	const onlyTheirs = [...union.theirs].filter((fact) => !union.ours.has(fact));
 	return `${describeQuestion(question)}\n  only ours   ${onlyOurs.join(" | ")}\n  only theirs ${onlyTheirs.join(" | ")}\n${last}`;
@@ -71,15 +73,18 @@ function seen(reply: Buffer | undefined, packet: Buffer, host: string): Compared
 	const counts = [4, 6, 8, 10].map((at) => reply.readUInt16BE(at)).join(",");
 	const head = `${sameId ? "" : "other id "}flags ${flags} counts ${counts}`;
 	let message: ReturnType<typeof decode>;
+
 	try {
 		message = decode(reply);
 	} catch (error) {
 		return { head: `${head} unreadable: ${String(error)}`, sections: [], bytes: reply.length };
 	}
+
 	const question = (message.questions ?? []).map(({ name, type }) => `${name} ${type}`);
 	const sections = [message.answers, message.authorities, message.additionals].map((records) =>
 		(records ?? []).map((record) => recordText(record).replaceAll(host, "OWN-ADDRESS")),
 	);
+
 	return { head, sections: [question, ...sections], bytes: reply.length };
 }
 

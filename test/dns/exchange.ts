@@ -27,19 +27,23 @@ export function overTcp({ host, port }: DnsAddress, packet: Buffer, timeoutMs = 
 	return new Promise((resolve, reject) => {
 		const socket = connect(port, host);
 		let received = Buffer.alloc(0);
+
 		const finish = (reply?: Buffer) => {
 			clearTimeout(timer);
 			socket.destroy();
 			resolve(reply);
 		};
+
 		const timer = setTimeout(finish, timeoutMs);
 		socket.on("error", reject);
 		socket.on("close", () => finish());
+
 		socket.on("data", (chunk) => {
 			received = Buffer.concat([received, chunk]);
 			if (received.length < 2 || received.length < 2 + received.readUInt16BE(0)) return;
 			finish(received.subarray(2, 2 + received.readUInt16BE(0)));
 		});
+
 		const length = Buffer.alloc(2);
 		length.writeUInt16BE(packet.length);
 		socket.write(Buffer.concat([length, packet]));

@@ -80,6 +80,7 @@ export function randomWorld(random: Random, recursors: readonly string[]): FuzzW
 	const services = serviceNames.slice(0, between(random, 2, serviceNames.length));
 	const odd = chance(random, 0.7);
 	const addresses = new Set<string>(["10.0.0.1", "10.9.9.9"]);
+
 	for (const [number, node] of nodes.entries()) {
 		const address = odd ? pick(random, nodeAddresses) : `10.0.0.${number + 1}`;
 		addresses.add(address);
@@ -87,6 +88,7 @@ export function randomWorld(random: Random, recursors: readonly string[]): FuzzW
 		calls.push(put("/v1/catalog/register", body));
 		if (chance(random, 0.15)) calls.push(check(node, "node", pick(random, ["warning", "critical", "passing"])));
 	}
+
 	for (const service of services) {
 		const many = !odd && chance(random, 0.3);
 		const count = many ? between(random, 20, 60) : between(random, 1, 5);
@@ -108,6 +110,7 @@ export function randomWorld(random: Random, recursors: readonly string[]): FuzzW
 			if (chance(random, 0.4)) calls.push(check(node, `c-${id}`, pick(random, ["passing", "warning", "critical"]), id));
 		}
 	}
+
 	const queries = ["q1", "Q.two", "tmpl-web", "nothere"];
 	calls.push(...preparedQueries(random, services));
 	return {

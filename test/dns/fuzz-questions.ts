@@ -66,6 +66,7 @@ function randomName(random: Random, known: Vocabulary): string {
 	const tag = () => (chance(random, 0.85) ? pick(random, known.tags) : pick(random, ["tcp", "udp", "none"]));
 	const datacenter = () =>
 		pick(random, ["", "", "", "", ".dc1", ".dc1", ".DC1", ".dc2", ".dc1.dc", ".dc2.dc", ".dc1.x"]);
+
 	switch (between(random, 0, 19)) {
 		case 0:
 		case 1:
@@ -140,6 +141,7 @@ function addressLabel(random: Random, { addresses }: Vocabulary): string {
 		"z".repeat(32),
 		"00000000000000000000ffff0a000001",
 	];
+
 	if (chance(random, 0.3)) return pick(random, odd);
 	return address.includes(":")
 		? expandAddress(address)

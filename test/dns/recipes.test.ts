@@ -78,11 +78,13 @@ describe("recipes of docs/reference/dns.md", () => {
 			);
 			return found.length === 2 && found.sort();
 		});
+
 		expect(addresses).toEqual(servers);
 		const ports = await overTcp(at, question("web.service.consul", 33), answerMs);
 		expect(
 			(decode(ports ?? Buffer.alloc(0)).answers ?? []).map((each) => each.type === "SRV" && each.data.port),
 		).toEqual([9001, 9001]);
+
 		const nobody = await overUdp(at, question("nobody.service.consul", 1), answerMs);
 		expect((nobody?.readUInt16BE(2) ?? 0) & 0xf).toBe(3);
 	}
@@ -141,12 +143,14 @@ describe("recipes of docs/reference/dns.md", () => {
 		started = background(haproxy ?? "", ["-db", "-f", file]);
 		await expectBalanced(port);
 		await agent.client.catalog.deregister({ Node: "site-1" });
+
 		await eventually("HAProxy leaves out who is gone", async () => {
 			const answers = await Promise.all(
 				Array.from({ length: 6 }, async () => (await fetch(`http://${host}:${port}/`)).text()),
 			);
 			return answers.every((answer) => answer === "site 0");
 		});
+
 		await agent.client.catalog.register({
 			Node: "site-1",
 			Address: servers[1] ?? "",

@@ -30,8 +30,10 @@ export async function startRecursorStub({ host, port }: DnsAddress): Promise<{ c
 			answers,
 		});
 	};
+
 	const udp = createSocket("udp4");
 	udp.on("message", (packet, from) => udp.send(reply(packet), from.port, from.address));
+
 	const tcp = createServer((socket) => {
 		socket.on("error", () => socket.destroy());
 		socket.on("data", (chunk) => {
@@ -41,6 +43,7 @@ export async function startRecursorStub({ host, port }: DnsAddress): Promise<{ c
 			socket.end(Buffer.concat([length, answer]));
 		});
 	});
+
 	await new Promise<void>((resolve) => udp.bind(port, host, resolve));
 	await new Promise<void>((resolve) => tcp.listen(port, host, resolve));
 	return {

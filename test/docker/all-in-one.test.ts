@@ -72,11 +72,13 @@ describe("disco-all", () => {
 				"HAPROXY_TRUSTED_PROXIES=192.0.2.1 192.0.2.2",
 			];
 			const options = ["--name=all-own", "--link=all-in-one:disco", "--publish=127.0.0.1:8088:8088"];
+
 			if (which.includes("mounted")) {
 				const path = join(temporaryDir(), "haproxy.ctmpl");
 				writeFileSync(path, await succeed("git", ["show", "a5270d74:examples/demo/haproxy/haproxy.ctmpl"]));
 				options.push(`--volume=${path}:/etc/disco/haproxy.ctmpl:ro`);
 			}
+
 			const id = await succeed("docker", [
 				"run",
 				"-d",
@@ -84,13 +86,16 @@ describe("disco-all", () => {
 				...variables.map((each) => `--env=${each}`),
 				"disco-haproxy",
 			]);
+
 			onTestFailed(async () => console.error((await outcome("docker", ["logs", "all-own"])).stderr));
 			await eventually("api.example.com answers", () =>
 				succeed("curl", ["-fsS", "-H", "Host: api.example.com", "http://127.0.0.1:8088/"]),
 			);
+
 			const file = await succeed("docker", ["exec", "all-own", "cat", "/run/disco/haproxy.cfg"]);
 			expect(file).toMatch(/acl from_proxy src .*192\.0\.2\.2/);
 			expect(file).toContain(which.includes("mounted") ? "frontend http" : "frontend web");
+
 			await succeed("docker", ["stop", "all-own"]);
 			await succeed("docker", ["rm", "all-own"]);
 			await succeed("curl", [
@@ -157,8 +162,10 @@ describe("disco-all", () => {
 		await succeed("docker", ["stop", "-t", "60", "all-in-one"]);
 		const code = await succeed("docker", ["inspect", "all-in-one", "--format", "{{.State.ExitCode}}"]);
 		expect(code.trim()).toBe("0");
+
 		await succeed("docker", ["rm", "all-in-one"]);
 		await start();
+
 		await eventually(
 			"the key is there",
 			async () => {
@@ -167,6 +174,7 @@ describe("disco-all", () => {
 			},
 			120_000,
 		);
+
 		await eventually("api answers again", async () => (await instance("api.localhost")) === api.slice(0, 12), 120_000);
 	});
 });

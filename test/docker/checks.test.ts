@@ -74,11 +74,13 @@ describe("docker check", () => {
 		expect((await probe(container))?.output).toContain("has no HEALTHCHECK");
 		const options = ["--health-cmd", "cat /tmp/well", "--health-interval", "200ms", "--health-retries", "1"];
 		const checked = (await succeed("docker", ["run", "-d", ...options, "busybox:static", "sleep", "100000"])).trim();
+
 		const until = (status: string) =>
 			eventually(status, async () => {
 				const outcome = await probe(checked);
 				return outcome?.status === status ? outcome : undefined;
 			});
+
 		try {
 			expect((await until("critical")).output).toMatch(/^unhealthy: .*\/tmp\/well/);
 			await succeed("docker", ["exec", checked, "sh", "-c", "echo fine > /tmp/well"]);

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import { parseContainer } from "../../registrator/docker/container.ts";
-import { type Declaration, parseSource, createSourceReader } from "../../registrator/sources/index.ts";
+import { createSourceReader, type Declaration, parseSource } from "../../registrator/sources/index.ts";
 import { outcome } from "../support/programs.ts";
 
 // The registrator must find the same containers in each file in compose-files/ as in that file's

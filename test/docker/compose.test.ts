@@ -2,13 +2,13 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { longIt } from "../support/long.ts";
 import { eventually, outcome, succeed } from "../support/programs.ts";
 import {
-	servingInstances,
 	answeringExactly,
 	compose,
 	composeDown,
 	composeEnvironment,
 	curl,
 	healthyCount,
+	servingInstances,
 } from "./compose-project.ts";
 import { receiveTelemetry, type TelemetryReceiver } from "./telemetry-receiver.ts";
 

@@ -1,4 +1,5 @@
-// Responds with $VERSION, logs each POST to $DELIVERIES, and exits immediately at the stop signal. Some versions are broken.
+// Responds with $VERSION, logs each POST to $DELIVERIES, and exits immediately at the stop signal. Some versions are
+// broken.
 const fs = require("node:fs");
 const { VERSION: version, START_MS = "0", STOP_MS = "0", KEEP_ALIVE_MS = "0", DELIVERIES, PASSWORD } = process.env;
 

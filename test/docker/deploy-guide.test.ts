@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { it } from "vitest";
-import { readBlocks, expectScript } from "../documents/pages.ts";
+import { expectScript, readBlocks } from "../documents/pages.ts";
 import { newDir } from "../routes/support.ts";
 import { background, succeed } from "../support/programs.ts";
 import { programPath } from "../support/tools.ts";

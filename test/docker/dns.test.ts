@@ -2,8 +2,8 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type Background, background, eventually, succeed } from "../support/programs.ts";
 
 /**
- * Tests the section "Docker" in docs/reference/dns.md: containers use the agent on port 53 of the bridge's address. Runs in the private
- * engine's network namespace.
+ * Tests the section "Docker" in docs/reference/dns.md: containers use the agent on port 53 of the bridge's address.
+ * Runs in the private engine's network namespace.
  */
 describe("DNS for containers", () => {
 	let agent: Background;
@@ -13,6 +13,7 @@ describe("DNS for containers", () => {
 		const interfaces = await succeed("ip", ["-4", "-o", "addr", "show", "docker0"]);
 		bridge = /inet ([\d.]+)/.exec(interfaces)?.[1] ?? "";
 		expect(bridge).not.toBe("");
+
 		agent = background(process.execPath, [
 			"dist/disco.js",
 			"agent",
@@ -21,6 +22,7 @@ describe("DNS for containers", () => {
 			`-client=${bridge}`,
 			"-dns-port=53",
 		]);
+
 		await eventually(`the agent on ${bridge}: ${agent.output()}`, async () => {
 			const response = await fetch(`http://${bridge}:8500/v1/health/service/consul?passing`);
 			return response.ok && (await response.text()).length > 10;
@@ -77,6 +79,7 @@ describe("DNS for containers", () => {
 		const addresses = output
 			.split(/\n\d\. .*\n/)
 			.map((part) => part.split("\n").filter((line) => /^[\d.]{7,}$/.test(line)));
+
 		expect(output.match(/^1 1 80 [0-9a-f]{8}\.addr\.dc1\.consul\.$/gm)).toHaveLength(2);
 		expect(addresses.map((found) => found.length)).toEqual([0, 0, 2, 0, 1, 2]);
 	});

@@ -33,6 +33,7 @@ export class ThreeMachines {
 		const bridge = `ip link add machines address 02:00:00:00:00:64 up type bridge; ip addr add ${this.#network}.100/24 dev machines
 			iptables -I FORWARD -i machines -j ACCEPT`;
 		await succeed("sh", ["-ec", bridge]);
+
 		const starts = [0, 1, 2].map(async (at) => {
 			const engine = await startEngine(this.#versions[at]);
 			this.#engines.push(engine);
@@ -45,6 +46,7 @@ export class ThreeMachines {
 				docker save disco-edge ${images.join(" ")} | ${inside} docker load`;
 			await succeed("sh", ["-ec", script], { timeoutMs: 180_000 });
 		});
+
 		await Promise.all(starts).finally(() => Promise.allSettled(starts));
 	}
 

@@ -4,7 +4,7 @@ import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFailed } from "vitest";
 import { eventually, outcome } from "../support/programs.ts";
 import { edgeMachine } from "./edge-machine.ts";
-import { waitForLog, runEcho, withoutFailedRequest } from "./edge-upgrade.ts";
+import { runEcho, waitForLog, withoutFailedRequest } from "./edge-upgrade.ts";
 
 // Tests docs/operate/upgrade.md on one machine. Each test continues with the previous test's containers.
 // edge-cluster.test.ts upgrades three machines.

@@ -16,6 +16,7 @@ export function edgeMachine(
 		const [program = "", ...args] = [...inside, ...words];
 		return [program, args] as const;
 	};
+
 	const docker = (...words: readonly string[]) => succeed(...command("docker", ...words));
 	/** Sends an HTTPS request to a host. Without `ca`, the certificate is not verified. */
 	const get = (host: string, ca?: string) =>
@@ -33,6 +34,7 @@ export function edgeMachine(
 		);
 	const disco = (...words: readonly string[]) => docker("exec", "disco", "disco", ...words);
 	const socketOptions = ["-v", `${socket}:/var/run/docker.sock`];
+
 	return {
 		socketOptions,
 		command,

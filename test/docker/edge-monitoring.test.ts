@@ -28,6 +28,7 @@ beforeAll(async () => {
 			"--web.listen-address=127.0.0.1:9482",
 		]),
 	);
+
 	const variables = [`DISCO_NOTIFY=ntfy+${topic}`, "DISCO_UI=disco.localhost", "DISCO_METRICS=127.0.0.1:9480"];
 	await machine.start([], ["-v", socket, ...variables.flatMap((each) => ["-e", each])]);
 	await machine.answers("shop.test", await machine.run("edge-shop", "-e", "SERVICE_ROUTE=shop.test"));
@@ -62,6 +63,7 @@ it("Prometheus has all three programs, and data for each panel about routes", as
 	const dashboard = readFileSync("examples/observability/dashboards/routes.json", "utf8");
 	const { panels } = JSON.parse(dashboard) as { panels: { targets: { expr: string }[] }[] };
 	const queries = panels.flatMap(({ targets }) => targets.map(({ expr }) => expr.replaceAll("$__rate_interval", "1m")));
+
 	for (const query of [
 		// The ejections panel hides instances that are not ejected.
 		...queries.map((query) => query.replace(/(_ejected\)) > 0$/, "$1 == 0")),

@@ -85,6 +85,7 @@ it("disco-all serves routes next to names, and a routed container only by its ro
 		"-e",
 		"SERVICE_ROUTE_ALLOW=192.0.2.1,127.0.0.1",
 	);
+
 	const open = await machine.run("edge-open", "-e", "SERVICE_ROUTE=secure.test,http://plain.test");
 	await machine.answers("secure.test", open);
 	await eventually("the plain route answers", async () => (await get("plain.test")).includes(open));

@@ -63,6 +63,7 @@ it("two Compose projects with the same image respond on their own hosts", async 
 it("docker compose up -d with a new image fails no request, and delivers no POST twice", async () => {
 	const agent = new Agent({ keepAlive: true, ca: readFileSync(await machine.authority()) });
 	const responses: string[] = [];
+
 	const post = (path: string) =>
 		new Promise<string>((resolve) => {
 			const options = {
@@ -79,11 +80,14 @@ it("docker compose up -d with a new image fails no request, and delivers no POST
 				.on("error", (error) => resolve(error.message))
 				.end("body");
 		});
+
 	let sent = 0;
 	let isRunning = true;
+
 	const clients = Array.from({ length: 8 }, async () => {
 		while (isRunning) responses.push(await post(`/${sent++}`));
 	});
+
 	try {
 		for (const tag of [2, 1, 2, 1, 2]) {
 			await compose("shop", tag, "up", "-d");
@@ -96,6 +100,7 @@ it("docker compose up -d with a new image fails no request, and delivers no POST
 		await Promise.all(clients);
 		agent.destroy();
 	}
+
 	console.info(`${sent} requests`);
 	expect(responses.filter((each) => !each.startsWith("200 "))).toEqual([]);
 	const delivered = readFileSync(deliveries, "utf8").trim().split("\n");

@@ -21,10 +21,12 @@ function visitors(address, host) {
 	const tls = { servername: host, rejectUnauthorized: false };
 	const send = (options, headers) =>
 		request({ ...tls, ...options, host: address, headers: { host, ...headers }, signal: limit() });
+
 	const post = (agent) => async () => {
 		const [answer] = await once(send({ agent, method: "POST" }).end("hello"), "response");
 		await check(answer.statusCode, answer);
 	};
+
 	let session;
 	async function http2() {
 		// Session errors are reported on the request.
@@ -39,6 +41,7 @@ function visitors(address, host) {
 			await http2();
 		}
 	}
+
 	async function webSocket() {
 		const headers = { connection: "upgrade", upgrade: "websocket", "sec-websocket-key": "AAAAAAAAAAAAAAAAAAAAAA==" };
 		const asked = send({ agent: false }, headers).end();
@@ -52,6 +55,7 @@ function visitors(address, host) {
 		}
 		socket.destroy();
 	}
+
 	const kinds = { fresh: post(false), kept: post(new Agent({ keepAlive: true })), http2, webSocket };
 	return Object.entries(kinds).map(async ([kind, visit]) => {
 		while (!process.stdin.readableEnded && Date.now() < endMs) {

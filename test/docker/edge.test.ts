@@ -87,6 +87,7 @@ it("disco-edge serves a route with HTTPS, and exposes nothing else", async () =>
 it("follows containers that exchange their addresses while the agent hangs, and is unhealthy meanwhile", async () => {
 	const agent = await pidOf(agentProcess);
 	process.kill(agent, "SIGSTOP");
+
 	try {
 		const checked = health();
 		await swap();
@@ -94,9 +95,11 @@ it("follows containers that exchange their addresses while the agent hangs, and 
 	} finally {
 		process.kill(agent, "SIGKILL");
 	}
+
 	const dns = new Resolver();
 	dns.setServers(["127.0.0.1:8600"]);
 	const address = await machine.docker("inspect", "-f", "{{.NetworkSettings.Networks.bridge.IPAddress}}", "edge-admin");
+
 	await eventually("the restarted agent has the new address", async () => {
 		expect(await visit()).toBe(shop);
 		return String(await dns.resolve4("named.service.consul")) === address.trim();

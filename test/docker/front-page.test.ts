@@ -146,6 +146,7 @@ describe("one container for everything", () => {
 		await eventually("the tag of the new service", async () =>
 			(await curl("http://127.0.0.1:8500/v1/catalog/service/haproxy")).includes('"shop"'),
 		);
+
 		const reloads = async () => (await outcome("docker", ["logs", "disco"])).stderr.match(/reloaded HAProxy/g) ?? [];
 		expect(await reloads()).not.toEqual([]);
 		const before = await reloads();
@@ -153,6 +154,7 @@ describe("one container for everything", () => {
 		await waitUntilServedBy("http://shop.localhost", [first, second]);
 		await docker("rm", "-f", first);
 		await waitUntilServedBy("http://shop.localhost", [second]);
+
 		expect(await reloads()).toEqual(before);
 	});
 

@@ -1,5 +1,5 @@
 import { afterEach, beforeAll, it } from "vitest";
-import { readBlocks, expectScript, withChecks } from "../documents/pages.ts";
+import { expectScript, readBlocks, withChecks } from "../documents/pages.ts";
 import { outcome, succeed } from "../support/programs.ts";
 import { composeEnvironment } from "./compose-project.ts";
 
@@ -42,7 +42,9 @@ afterEach(async () => {
 }, 120_000);
 
 it.each(["Start disco", "Run without the host's network"])("containers on a domain: %s", options, (start) => {
-	const blocks = [start, "Add an application"].flatMap((heading) => readBlocks("docs/start/domains.md", "bash", heading));
+	const blocks = [start, "Add an application"].flatMap((heading) =>
+		readBlocks("docs/start/domains.md", "bash", heading),
+	);
 	return follow(withChecks(blocks, { "docker compose up": "routed" }));
 });
 

@@ -2,12 +2,12 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
-import { readBlocks, findPageCommand } from "../documents/pages.ts";
+import { findPageCommand, readBlocks } from "../documents/pages.ts";
 import { startEngine } from "../support/docker-engine.ts";
 import { eventually, outcome, succeed } from "../support/programs.ts";
 import { composeEnvironment } from "./compose-project.ts";
 import { edgeMachine } from "./edge-machine.ts";
-import { waitForLog, runEcho, withoutFailedRequest } from "./edge-upgrade.ts";
+import { runEcho, waitForLog, withoutFailedRequest } from "./edge-upgrade.ts";
 import { createRegistry } from "./registry.ts";
 
 // Tests docs/operate/publish-images.md, and the Compose file in docs/start/domains.md. The arm64 base images contain
@@ -100,10 +100,12 @@ describe("publish:images", () => {
 		const socket = join(engine.dir, "docker.sock");
 		const other = edgeMachine(engine.inside, socket);
 		await registry.serve(engine.inside);
+
 		const image = `${owner}/disco-edge`;
 		const line = local(findPageCommand("README.md", "docker run"), socket).replace(/disco-edge$/, image);
 		await succeed(...other.command("sh", "-c", line), { timeoutMs: 120_000 });
 		await succeed("sh", ["-c", 'docker save busybox:static | "$@" docker load', "-", ...engine.inside]);
+
 		const server = "echo hello >index.html && exec httpd -f -p 5000";
 		await other.docker(
 			"run",
@@ -118,6 +120,7 @@ describe("publish:images", () => {
 			server,
 		);
 		await other.answers("shop.test", "hello");
+
 		expect(JSON.parse(await other.docker("inspect", "-f", "{{json .Config.Labels}}", image))).toMatchObject({
 			"org.opencontainers.image.title": "disco-edge",
 			"org.opencontainers.image.version": version,
@@ -126,6 +129,7 @@ describe("publish:images", () => {
 				(await succeed("git", ["rev-parse", "HEAD"])).trim(),
 			),
 		});
+
 		await other.remove();
 	});
 });

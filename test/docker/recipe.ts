@@ -29,6 +29,7 @@ export class Recipe {
 		this.dir = path;
 		this.#page = `docs/recipes/${page}`;
 		this.#options = { cwd: path, env: { ...composeEnvironment, CURL_HOME: machine.dir } };
+
 		const edge = {
 			image: "disco-edge",
 			volumes: [`${machine.dir}:${machine.dir}:ro`],
@@ -36,6 +37,7 @@ export class Recipe {
 		};
 		const all = Object.entries({ ...applications, "disco-edge": edge, ...images });
 		const services = Object.fromEntries(all.map(([image, standIn]) => [serviceFor(image), standIn]));
+
 		this.write("stand-ins.json", JSON.stringify({ services }));
 		onTestFinished(async ({ task }) => {
 			const compose = "test ! -e compose.yaml || docker compose --profile '*'";

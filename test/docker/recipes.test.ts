@@ -69,9 +69,11 @@ it("hosts outside Docker get a domain, for the LAN only", async () => {
 	const response: RequestListener = ({ headers }, response) => void response.end(`asked for ${headers.host}`);
 	const nas = createHttpsServer(writeCertificate(recipe.dir, ["nas.lan"]), response).listen(5001, addresses.nas);
 	const local = createServer(response).listen(3000, "127.0.0.1");
+
 	onTestFinished(() => {
 		for (const server of [nas, local]) server.close().closeAllConnections();
 	});
+
 	const check = recipe.block("bash", "Check it");
 	await recipe.follow("Set it up");
 	await recipe.shows(check, "asked for nas.example.com");
@@ -203,17 +205,21 @@ it.each([
 		"authelia/authelia:4.39": application("login", "9091", path, header),
 		authentik: application("login", "9000", path, header),
 	});
+
 	// The previous test's routes would hold requests for these hosts.
 	const renamed = (text: string) => text.replaceAll(/(wiki|login)(?=\.example)/g, `$1-${heading.toLowerCase()}`);
 	const file = renamed(recipe.block("yaml", heading));
+
 	if (heading === "authentik") {
 		recipe.save('name: wiki\nservices:\n  server:\n    image: authentik\n    ports: ["9000:9000"]');
 		recipe.save(file, "compose.override.yaml");
 	} else recipe.save(file);
+
 	await recipe.follow(heading);
 	await recipe.shows(renamed(recipe.block("bash", "Check it")), "302 https://login.example.com/");
 	const visit = await recipe.echo(renamed(`-b session=ada -H '${header}: root' https://wiki.example.com`));
 	expect(visit).toMatchObject({ name: "wiki:1", headers: { [header]: "ada" } });
+
 	const ownPage = heading === "authentik" ? "wiki.example.com/outpost.goauthentik.io/callback" : "login.example.com";
 	expect((await recipe.echo(renamed(`https://${ownPage}`))).name).toBe(path);
 	expect(await recipe.run("docker compose ps --format '{{.Ports}}'")).not.toContain("->");

@@ -5,7 +5,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { createClient } from "../../client/index.ts";
 import { newHost } from "../support/addresses.ts";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
-import { waitForServiceCount, curl, removeContainers, run, start, testedAgents } from "./registrator-world.ts";
+import { curl, removeContainers, run, start, testedAgents, waitForServiceCount } from "./registrator-world.ts";
 
 // Tests whether clients see that a registered service should not be used: while it drains or is paused, when Docker's
 // HEALTHCHECK fails, and after a restart of the agent.
@@ -54,14 +54,17 @@ describe.each(testedAgents)("disco-registrator with $name", (agent) => {
 		await run("rt-one", ...ignoringStopSignal);
 		await waitForServiceCount(agent.address, 1);
 		await eventually("it passes", async () => (await passing()) === 1);
+
 		const before = Date.now();
 		const stopped = outcome("docker", ["stop", "-t", "50", "rt-one"]);
 		const check = await eventually("maintenance", maintenance);
 		expect(check).toMatchObject({ Status: "critical" });
+
 		const until = /^draining until (\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z)$/.exec(check.Notes)?.[1] ?? "";
 		expect(Date.parse(until)).toBeGreaterThanOrEqual(before + 20_000);
 		await eventually("readers see it leave", async () => (await passing()) === 0);
 		expect((await waitForServiceCount(agent.address, 1))[0]?.ID).toBe(id);
+
 		await succeed("docker", ["kill", "rt-one"]);
 		await stopped;
 		await waitForServiceCount(agent.address, 0);
@@ -97,18 +100,22 @@ describe.each(testedAgents)("disco-registrator with $name", (agent) => {
 		const healthCheck = ["--health-cmd", "cat /tmp/state", "--health-interval", "500ms", "--health-retries", "1"];
 		await run("rt-one", "--expose", "80", ...healthCheck);
 		await waitForServiceCount(agent.address, 1);
+
 		// The check is registered with its status, and gets its output with the next request.
 		const follows = (status: string) =>
 			eventually(`the check is ${status}`, async () => {
 				const check = (await checks())[`docker:${id}`];
 				return check?.Status === status && check.Output !== "" && check;
 			});
+
 		expect((await follows("critical")).Output).toMatch(/^(starting|unhealthy)/);
 		await succeed("docker", ["exec", "rt-one", "sh", "-c", "echo fine > /tmp/state"]);
 		expect((await follows("passing")).Output).toBe("healthy: fine");
+
 		await eventually("readers see it pass", async () => (await passing()) === 1);
 		await succeed("docker", ["exec", "rt-one", "rm", "/tmp/state"]);
 		expect((await follows("critical")).Output).toMatch(/^unhealthy: .*No such file/);
+
 		await eventually("readers see it fail", async () => (await passing()) === 0);
 	});
 

@@ -56,9 +56,11 @@ describe("Consul with ACLs and TLS", () => {
 				},
 			},
 		};
+
 		await writeFile(join(dir, "consul.json"), JSON.stringify(configuration));
 		const options = ["-dev", "-bind", address, "-client", address, "-log-level=error"];
 		consul = background("consul", ["agent", ...options, "-config-file", join(dir, "consul.json")]);
+
 		const asked = ["-sSf", "-H", `X-Consul-Token: ${token}`, `http://${address}:8500/v1/agent/self`];
 		await eventually("Consul lets the token in", async () => {
 			await succeed("curl", asked);
@@ -79,14 +81,17 @@ describe("Consul with ACLs and TLS", () => {
 		await backend.register(service);
 		await backend.register({ ...service, tags: ["changed"], port: 81 });
 		expect(await backend.list()).toEqual([backend.entryOf({ ...service, tags: ["changed"], port: 81 })]);
+
 		await backend.register(service);
 		expect(await backend.list()).toEqual([entry]);
+
 		if (backend.conditions !== undefined) {
 			await backend.conditions.write(entry, { drain: { untilMs: Date.now() } });
 			expect([...(await backend.conditions.draining())]).toEqual([entry.key]);
 			await backend.conditions.write(entry, { drain: "ended" });
 			expect((await backend.conditions.draining()).size).toBe(0);
 		}
+
 		await backend.deregister(entry);
 		await backend.deregister(entry);
 		expect(await backend.list()).toEqual([]);

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { Verdict } from "../../lib/api/index.ts";
 import { newHost } from "../support/addresses.ts";
 import { type Background, background, eventually, succeed } from "../support/programs.ts";
-import { agents, waitForServiceCount, label, removeContainers, run, start } from "./registrator-world.ts";
+import { agents, label, removeContainers, run, start, waitForServiceCount } from "./registrator-world.ts";
 
 // Tests a real engine that stops responding, and ports that differ only in their protocol.
 

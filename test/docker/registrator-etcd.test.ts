@@ -79,6 +79,7 @@ describe.each([
 		await skyDns.ping();
 		await expiring.ping();
 		await skyDns.register({ ...service, id: "web-1" });
+
 		expect(await skyDns.list()).toEqual([
 			{
 				key: "/skydns/local/cluster/api/web-1",
@@ -87,6 +88,7 @@ describe.each([
 				fingerprint: JSON.stringify({ host: service.address, port: 80 }),
 			},
 		]);
+
 		await expiring.register({ ...service, id: "web-1" });
 		await eventually("it expires", async () => (await skyDns.list()).length === 0);
 		await skyDns.register(service);
@@ -112,6 +114,7 @@ it("etcd with a configuration file: the message names the option that enables it
 	const dir = await mkdtemp(join(tmpdir(), "disco-etcd-"));
 	const host = newHost();
 	const [client, peer] = [`http://${host}:2379`, `http://${host}:2380`];
+
 	const start = async (name: string, more: object) => {
 		const urls = { "listen-client-urls": client, "advertise-client-urls": client, "listen-peer-urls": peer };
 		const initial = { "initial-advertise-peer-urls": peer, "initial-cluster": `default=${peer}` };
@@ -121,6 +124,7 @@ it("etcd with a configuration file: the message names the option that enables it
 		await eventually("etcd answers", async () => (await fetch(`${client}/version`)).ok);
 		return server;
 	};
+
 	const open = async () => {
 		const backend = openBackend(
 			`etcd://${client.slice("http://".length)}/services`,
@@ -129,9 +133,11 @@ it("etcd with a configuration file: the message names the option that enables it
 		);
 		await backend.ping().finally(() => backend.close());
 	};
+
 	const without = await start("without", {});
 	await expect(open()).rejects.toThrow("enable-grpc-gateway: true");
 	await without.stop();
+
 	const enabled = await start("enabled", { "enable-grpc-gateway": true });
 	await open();
 	await enabled.stop();

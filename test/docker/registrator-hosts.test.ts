@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { newHost } from "../support/addresses.ts";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
-import { agents, waitForServiceCount, removeContainers, run, start } from "./registrator-world.ts";
+import { agents, removeContainers, run, start, waitForServiceCount } from "./registrator-world.ts";
 import { makeTlsFiles } from "./tls-files.ts";
 
 // Tests two Docker engines. The second one uses TLS, and is stopped and started again while its containers continue to
@@ -69,6 +69,7 @@ describe("disco-registrator with two Docker hosts", () => {
 			env: env(),
 		});
 		registry = await start(agent);
+
 		const engine = process.env["DOCKER_HOST"] ?? "unix:///var/run/docker.sock";
 		registrator = background(
 			process.execPath,
@@ -88,12 +89,14 @@ describe("disco-registrator with two Docker hosts", () => {
 		await removeContainers();
 		await registrator?.stop();
 		await registry?.stop("SIGKILL");
+
 		if (second !== undefined) {
 			const left = (await onSecondEngine("ps", "-aq")).split("\n").filter(Boolean);
 			if (left.length > 0) await onSecondEngine("rm", "-f", ...left);
 			await second.stop();
 			await succeed("ip", ["link", "delete", bridge]);
 		}
+
 		if (dir === undefined) return;
 		// Unmount whatever a killed engine has left behind; otherwise the directory cannot be removed.
 		const mounts = (await readFile("/proc/mounts", "utf8")).split("\n").map((line) => line.split(" ")[1] ?? "");

@@ -1,7 +1,7 @@
 import { hostname } from "node:os";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
-import { waitForServiceCount, curl, removeContainers, run, start, testedAgents } from "./registrator-world.ts";
+import { curl, removeContainers, run, start, testedAgents, waitForServiceCount } from "./registrator-world.ts";
 
 // Tests `-once`, the status pages, and containers in several networks, one of them with IPv6.
 

@@ -61,17 +61,21 @@ describe("zookeeper://", () => {
 			Tags: ["a"],
 			Attrs: { region: "eu" },
 		});
+
 		const second = { ...service, port: 81 };
 		await Promise.all([backend.register(service), backend.register(second)]);
 		const listed = async () => (await backend.list()).map(({ key, fingerprint }) => ({ key, fingerprint })).sort(byKey);
 		const shown = ({ key, fingerprint }: typeof entry) => ({ key, fingerprint });
 		expect(await listed()).toEqual([shown(entry), shown(backend.entryOf(second))]);
+
 		const changed = { ...service, tags: ["b"] };
 		await backend.register(changed);
 		expect(await listed()).toEqual([shown(backend.entryOf(changed)), shown(backend.entryOf(second))]);
+
 		await backend.deregister(entry);
 		await backend.deregister(entry);
 		expect(await listed()).toEqual([shown(backend.entryOf(second))]);
+
 		await backend.deregister(backend.entryOf(second));
 		expect(await backend.list()).toEqual([]);
 	});
@@ -115,6 +119,7 @@ describe("zookeeper://", () => {
 			code: "ZOOKEEPER_UNREACHABLE",
 			retryable: true,
 		});
+
 		await serve(10_000);
 		await eventually("it is reached again", async () => {
 			await backend.ping();
@@ -134,9 +139,11 @@ describe("zookeeper://", () => {
 			sockets.push(toServer);
 			socket.pipe(toServer).pipe(socket);
 		}).listen(0, host);
+
 		await once(proxy, "listening");
 		const { port } = proxy.address() as AddressInfo;
 		const backend = openBackend(`zookeeper://${host}:${port}/silent`, {}, { ttlSeconds: 0, compat: false });
+
 		try {
 			await eventually("it is reached", async () => {
 				await backend.ping();

@@ -1,7 +1,7 @@
 import { hostname } from "node:os";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
-import { waitForServiceCount, curl, removeContainers, run, runMany, start, testedAgents } from "./registrator-world.ts";
+import { curl, removeContainers, run, runMany, start, testedAgents, waitForServiceCount } from "./registrator-world.ts";
 
 // Tests the registrator with its default settings (the replay covers `-compat`), with the real Consul, with disco, and
 // with a real engine: the registry always lists what Docker runs, even if one of the programs fails.
@@ -45,6 +45,7 @@ describe.each(testedAgents)("disco-registrator with $name", (agent) => {
 			"-e",
 			"SERVICE_CHECK_TTL=30s",
 		);
+
 		const [service] = await waitForServiceCount(agent.address, 1);
 		const address = (
 			await succeed("docker", ["inspect", "-f", "{{.NetworkSettings.Networks.bridge.IPAddress}}", "rt-one"])
@@ -58,6 +59,7 @@ describe.each(testedAgents)("disco-registrator with $name", (agent) => {
 			Meta: { region: "eu" },
 		});
 		expect(service?.Meta).not.toHaveProperty("check_ttl");
+
 		await succeed("docker", ["kill", "rt-one"]);
 		await waitForServiceCount(agent.address, 0);
 	});

@@ -14,6 +14,7 @@ export function createRegistry() {
 	const dir = mkdtempSync(join(tmpdir(), "disco-registry-"));
 	const path = (name: string) => join(dir, name);
 	writeFileSync(path("users"), `${user}:${hashSync(password, 4)}\n`);
+
 	const configuration = {
 		version: "0.1",
 		log: { level: "error", accesslog: { disabled: true } },
@@ -21,9 +22,11 @@ export function createRegistry() {
 		auth: { htpasswd: { realm: "test", path: path("users") } },
 		http: { addr: address },
 	};
+
 	writeFileSync(path("config.yml"), JSON.stringify(configuration));
 	const request = ["-sS", "-u", `${user}:${password}`];
 	const servers: Background[] = [];
+
 	return {
 		address,
 		login: ["login", "-u", user, "-p", password, address],

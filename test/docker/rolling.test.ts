@@ -2,7 +2,6 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { startLoad } from "../support/load.ts";
 import { background, eventually, outcome, succeed } from "../support/programs.ts";
 import {
-	servingInstances,
 	answeringExactly,
 	apiHost,
 	compose,
@@ -10,6 +9,7 @@ import {
 	composeEnvironment,
 	curl,
 	healthy,
+	servingInstances,
 } from "./compose-project.ts";
 
 // Replaces, drains and kills the demo's containers under load. After the stop signal, the registrator updates the
@@ -64,15 +64,18 @@ describe("containers of the demo under load", () => {
 			const first = await containers();
 			const workersBefore = await workersStarted();
 			const load = startLoad({ address: site, host: apiHost, requestsPerSecond });
+
 			for (let pass = 0; pass < passes; pass++) {
 				const { exitCode, stdout, stderr } = await rolling();
 				expect(exitCode, stdout + stderr).toBe(0);
 				expect(stdout.match(/ replaced /g)).toHaveLength(2);
 			}
+
 			const report = await load.stop();
 			console.log(`${2 * passes} containers replaced:`, JSON.stringify(report));
 			expect(report).toMatchObject({ failed: 0, failures: {} });
 			expect(report.instances).toBe(2 + 2 * passes);
+
 			// All changes were made through HAProxy's Runtime API, without a reload.
 			expect(await workersStarted()).toBe(workersBefore);
 			const last = await containers();

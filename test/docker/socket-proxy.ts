@@ -29,6 +29,7 @@ export async function startSocketProxy(): Promise<SocketProxy> {
 		forwarded.on("error", () => response.destroy()).end();
 		response.on("close", () => forwarded.destroy());
 	});
+
 	await once(server.listen(0, "127.0.0.1"), "listening");
 	const { port } = server.address() as AddressInfo;
 	return {

@@ -51,21 +51,25 @@ export interface TelemetryReceiver {
 export async function receiveTelemetry(): Promise<TelemetryReceiver> {
 	const spans: Span[] = [];
 	let points: readonly Point[] = [];
+
 	const take = ({ resourceSpans = [], resourceMetrics = [] }: Body) => {
 		spans.push(...resourceSpans.flatMap(({ scopeSpans }) => scopeSpans.flatMap((scope) => scope.spans)));
 		const metrics = resourceMetrics.flatMap(({ scopeMetrics }) => scopeMetrics.flatMap((scope) => scope.metrics));
 		const found = metrics.find(({ name }) => name === "disco_propagation_seconds");
 		points = found?.histogram?.dataPoints ?? points;
 	};
+
 	const server = createServer((request, response) => {
 		void json(request).then((body) => {
 			take(body as Body);
 			response.end("{}");
 		});
 	});
+
 	await new Promise<void>((resolve) => void server.listen(0, resolve));
 	const attribute = (list: readonly Attribute[], name: string) =>
 		list.find(({ key }) => key === name)?.value.stringValue ?? "";
+
 	return {
 		port: (server.address() as AddressInfo).port,
 		traces: () =>

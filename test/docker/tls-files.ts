@@ -27,6 +27,7 @@ export async function makeTlsFiles(dir: string, address: string): Promise<void> 
 		path("extensions"),
 		`subjectAltName=IP:${address},DNS:localhost,DNS:server.dc1.consul\nextendedKeyUsage=serverAuth,clientAuth\n`,
 	);
+
 	for (const [certificate, certificateKey] of [
 		["server.pem", "server-key.pem"],
 		["cert.pem", "key.pem"],

@@ -1,6 +1,6 @@
 import { readdirSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { readBlocks, expectScript } from "./pages.ts";
+import { expectScript, readBlocks } from "./pages.ts";
 
 // Runs the blocks marked `sh` of each page as one script, with an agent that uses the default ports.
 

@@ -1,5 +1,5 @@
 import { it } from "vitest";
-import { readBlocks, findPageCommand, expectScript, withChecks } from "./pages.ts";
+import { expectScript, findPageCommand, readBlocks, withChecks } from "./pages.ts";
 
 // Follows the guides that need no Docker, each in a network with only loopback. test/docker/guides.test.ts follows the
 // others.
@@ -44,6 +44,7 @@ it("settings and secrets for a program", options, () => {
 app = flask.Flask(__name__)
 app.get("/")(lambda: f"{os.environ['GREETING']} {os.environ.get('DB_PASSWORD')}")
 `;
+
 	return expectScript(`${servers}\n${script}`, { files: { "app.py": application }, timeoutMs });
 });
 
@@ -52,6 +53,7 @@ it("three machines", options, () => {
 	const [start = "", joining = ""] = readBlocks(page, "bash", "With the programs alone");
 	const [init, createToken] = start.split("\n");
 	const join = joining.replace(/disco-join-\S+/, "$TOKEN");
+
 	// Each machine is a process with its own network, host name, home directory and /var/lib.
 	const script = `
 		ip link add lan type bridge && ip link set lan up
@@ -71,6 +73,7 @@ it("three machines", options, () => {
 		ip link set m3 down
 		soon on 1 'disco kv put kept yes'
 	`;
+
 	return expectScript(script, { timeoutMs });
 });
 
@@ -85,7 +88,10 @@ it("move in from Consul and consul-template", options, () => {
 		soon consul kv put -http-addr=10.0.0.1:8500 app/name shop
 		shows 8300 curl -s 10.0.0.11:8500/v1/status/leader
 	`;
-	const template = findPageCommand("docs/start/move.md", "disco-template").replace("/etc/consul-template.d", "template.hcl");
+	const template = findPageCommand("docs/start/move.md", "disco-template").replace(
+		"/etc/consul-template.d",
+		"template.hcl",
+	);
 	const afterwards = `
 		export CONSUL_HTTP_ADDR=10.0.0.11:8500
 		prints shop disco kv get app/name
@@ -96,6 +102,7 @@ it("move in from Consul and consul-template", options, () => {
 		"bin/ssh": '#!/bin/sh\nkill "$(cat "$1.pid")"\n',
 		"template.hcl": 'template { contents = "{{ key \\"app/name\\" }}" destination = "name" }',
 	};
+
 	return expectScript([servers, ...readBlocks("docs/start/move.md", "bash", "Servers"), afterwards].join("\n"), {
 		files,
 		timeoutMs,

@@ -105,8 +105,10 @@ describe("functions that only disco-env has", () => {
 		writeFileSync(script, `#!/bin/sh\nprintf '%s,' "$A" >> ${out}\n[ "$A" != bad ]\n`);
 		chmodSync(script, 0o755);
 		await agent.client.kv.put("app/A", "1");
+
 		const program = start(["-prefix", "app", "-on-change", `exec=${script}`, ...childWords()]);
 		const { pid } = await seen("start", 1);
+
 		for (const [value, expected] of [
 			["bad", /^(bad,)+$/],
 			["3", /^(bad,)+3,$/],
@@ -114,6 +116,7 @@ describe("functions that only disco-env has", () => {
 			await agent.client.kv.put("app/A", value);
 			await eventually(value, () => existsSync(out) && expected.test(readFileSync(out, "utf8")));
 		}
+
 		await eventually("the report", () => program.output().includes("on-change command exited with 1"));
 		expect(events().map((event) => [event.what, event.pid])).toEqual([["start", pid]]);
 	});
@@ -278,12 +281,15 @@ describe("functions that only disco-env has", () => {
 		const args = ["-prefix", "app", "-cache", cache, "-default", "A=default", "-consul-retry-max-backoff", "200ms"];
 		const words = ["/bin/sh", "-c", 'echo "$A"'];
 		expect((await once(["-once", ...args, ...words], gate.address)).stdout).toBe("default\n");
+
 		await agent.client.kv.put("app/A", "kept");
 		expect((await once(["-once", ...args, ...words])).stdout).toBe("kept\n");
 		expect(statSync(cache).mode & 0o777).toBe(0o600);
+
 		await agent.client.kv.put("app/A", "new");
 		start([...args, ...childWords()], { address: gate.address });
 		expect(await seen("start", 1)).toMatchObject({ A: "kept" });
+
 		await gate.up();
 		expect(await seen("start", 2)).toMatchObject({ A: "new" });
 		await gate.down();
@@ -302,10 +308,12 @@ describe("functions that only disco-env has", () => {
 		const print = ["/bin/sh", "-c", `env | grep REDIS_MASTER | sort > ${report}.env; exec sleep 1000`];
 		const file = () => (existsSync(`${report}.env`) ? readFileSync(`${report}.env`, "utf8") : "");
 		const program = start(["-service", "redis-master", ...print]);
+
 		await eventually("the warning", () => /no instance is healthy/.test(program.output()));
 		await register("r1", 6379);
 		await eventually("seven", () => file().split("\n").length === 8);
 		expect(file()).toContain("REDIS_MASTER_PORT_6379_TCP_ADDR=10.0.0.11\n");
+
 		await register("r0", 6380);
 		await local.failCheck("r1");
 		await eventually("the other one", () => file().includes("REDIS_MASTER_PORT=tcp://10.0.0.11:6380\n"));
@@ -340,14 +348,17 @@ describe("functions that only disco-env has", () => {
 		const fleet = await startFleet(count);
 		await agent.client.kv.put("app/A", "2");
 		await seen("start", 2 * count);
+
 		// Each child was running again before the next one was stopped.
 		const order = events().slice(count);
 		expect(peakStoppedCount(order)).toBe(1);
 		expect(order.filter(({ what }) => what === "end").every(({ A }) => A === "1")).toBe(true);
 		expect(order.filter(({ what }) => what === "start").every(({ A }) => A === "2")).toBe(true);
 		expect(new Set(order.map(({ WHO }) => WHO)).size).toBe(count);
+
 		const before = events().length;
 		await agent.client.kv.put("app/HEALTH", "500");
+
 		await eventually("all others refuse", () => {
 			const refusing = fleet.filter((one) => /not restarted because other programs/.test(one.output()));
 			return refusing.length === count - 1;
@@ -358,9 +369,11 @@ describe("functions that only disco-env has", () => {
 				.slice(before)
 				.map(({ what }) => what),
 		).toEqual(["end", "start"]);
+
 		await agent.client.kv.put("app/HEALTH", "200");
 		// The first child becomes healthy again, and all follow after the next change.
 		await agent.client.kv.put("app/A", "3");
+
 		await eventually("all have the new value", () => {
 			const last = new Map(events().map((event) => [event.WHO, event]));
 			return [...last.values()].every(({ what, A }) => what === "start" && A === "3") && last.size === count;

@@ -78,12 +78,15 @@ describe.each(subjects)("the typed client in front of %s", (name, start) => {
 		expect(await agent.serviceHealth("web")).toMatchObject([
 			{ AggregatedStatus: "warning", Service: { ID: "web-1" }, Checks: [{ CheckID: "alive" }] },
 		]);
+
 		await agent.failCheck("alive");
 		expect(await agent.instanceHealth("web-1")).toMatchObject({ AggregatedStatus: "critical" });
 		expect(await agent.instanceHealth("web-2")).toBeUndefined();
 		expect(await agent.serviceHealth("none")).toEqual([]);
+
 		await agent.deregisterService("web-1");
 		expect(await agent.host()).toHaveProperty("Memory");
+
 		// Consul returns the last finished interval of ten seconds. The first one can end before it has a sample.
 		const metrics = await eventually("a sample", async () => {
 			const found = await agent.metrics();
@@ -91,12 +94,15 @@ describe.each(subjects)("the typed client in front of %s", (name, start) => {
 		});
 		expect(metrics.Gauges.every(({ Name, Value }) => Name !== "" && Number.isFinite(Value))).toBe(true);
 		expect(metrics.Samples[0]).toMatchObject({ Count: expect.any(Number), Stddev: expect.any(Number) });
+
 		const ending = new AbortController();
 		const log = agent.monitor({ level: "debug", signal: ending.signal });
 		const line = log.next();
+
 		// Keep sending requests that log at debug level, because the stream delivers only lines logged after it was opened.
 		const asking = setInterval(() => void agent.self().catch(() => {}), 100);
 		expect((await line).value).toMatch(/^\d{4}-.* \[(DEBUG|INFO|WARN)\]/);
+
 		clearInterval(asking);
 		await log.return();
 	});
@@ -105,22 +111,27 @@ describe.each(subjects)("the typed client in front of %s", (name, start) => {
 		const { catalog, coordinate, preparedQuery } = client;
 		const { value } = await catalog.nodeServices(node, { filter: 'Service == "consul"' });
 		expect(value).toMatchObject({ Node: { Node: node }, Services: [{ Service: "consul" }] });
+
 		const coord = { Vec: [1, 2, 3, 4, 5, 6, 7, 8], Error: 0.1, Adjustment: 0, Height: 0.1 };
 		await coordinate.update({ Node: node, Coord: coord });
+
 		await eventually("the place", async () => {
 			const [found] = (await coordinate.node(node).catch(() => undefined))?.value ?? [];
 			return found?.Coord.Vec[7] === 8;
 		});
+
 		const id = await preparedQuery.create({
 			Name: "by-prefix-",
 			Template: { Type: "name_prefix_match" },
 			// biome-ignore lint/suspicious/noTemplateCurlyInString: Consul's syntax.
 			Service: { Service: "${name.suffix}" },
 		});
+
 		expect((await preparedQuery.explain("by-prefix-consul")).value.Query.Service.Service).toBe("consul");
 		await preparedQuery.update(id, { Name: "plain", Service: { Service: "consul" } });
 		expect((await preparedQuery.execute("plain")).value.Nodes).toHaveLength(1);
 		expect((await preparedQuery.list()).value).toHaveLength(1);
+
 		await preparedQuery.delete(id);
 	});
 
@@ -134,6 +145,7 @@ describe.each(subjects)("the typed client in front of %s", (name, start) => {
 				check: { verb: "set", check: { Node: "other", CheckID: "c", Name: "c", Status: "warning", ServiceID: "db-1" } },
 			},
 		]);
+
 		expect(made).toMatchObject({
 			committed: true,
 			records: [
@@ -144,6 +156,7 @@ describe.each(subjects)("the typed client in front of %s", (name, start) => {
 			],
 		});
 		expect((await health.service("db")).value).toMatchObject([{ Service: { ID: "db-1" }, Checks: [{ CheckID: "c" }] }]);
+
 		const refused = await txn.apply([
 			{ node: { verb: "delete", node: { Node: "other" } } },
 			{ node: { verb: "cas", node: { Node: "other", Address: "10.0.0.8", ModifyIndex: 1 } } },
@@ -157,12 +170,14 @@ describe.each(subjects)("the typed client in front of %s", (name, start) => {
 		const { operator } = client;
 		const { Servers } = await operator.raftConfiguration();
 		expect(Servers).toMatchObject([{ Node: node, Leader: true, Voter: true }]);
+
 		const configuration = await operator.autopilotConfiguration();
 		expect(configuration).toMatchObject({ CleanupDeadServers: true, MaxTrailingLogs: 250 });
 		const next = { ...configuration, MaxTrailingLogs: 300 };
 		expect(await operator.setAutopilotConfiguration(next, { cas: configuration.ModifyIndex + 7 })).toBe(false);
 		expect(await operator.setAutopilotConfiguration(next, { cas: configuration.ModifyIndex })).toBe(true);
 		expect((await operator.autopilotConfiguration({ stale: true })).MaxTrailingLogs).toBe(300);
+
 		// Autopilot checks its servers only every few seconds.
 		await eventually("autopilot's word", async () => (await operator.autopilotHealth()).Servers[0]?.Leader === true);
 		const state = await operator.autopilotState();
@@ -170,9 +185,11 @@ describe.each(subjects)("the typed client in front of %s", (name, start) => {
 		await expect(operator.removeRaftPeer({ id: "00000000-0000-0000-0000-000000000000" })).rejects.toMatchObject({
 			code: "HTTP_STATUS",
 		});
+
 		await operator.installKey(nextKey);
 		await operator.useKey(nextKey);
 		await operator.removeKey(gossipKey);
+
 		const lan = (await operator.keyrings()).find(({ WAN }) => !WAN);
 		expect(lan).toMatchObject({ Keys: { [nextKey]: 1 }, PrimaryKeys: { [nextKey]: 1 }, NumNodes: 1 });
 	});
@@ -181,19 +198,23 @@ describe.each(subjects)("the typed client in front of %s", (name, start) => {
 		const ending = new AbortController();
 		const states = client.changes.state("critical", { signal: ending.signal });
 		expect((await states.next()).value).toMatchObject({ value: [] });
+
 		const next = states.next();
 		await client.agent.registerCheck({ ID: "ill", Name: "ill", TTL: "1h", Status: "critical" });
 		expect((await next).value).toMatchObject({ value: [{ CheckID: "ill" }] });
+
 		await client.agent.deregisterCheck("ill");
 		await states.return();
 		const events = client.changes.events({ name: "deploy", signal: ending.signal });
 		await client.event.fire("deploy", { payload: "1" });
+
 		const seen: number[] = [];
 		for await (const { value } of events) {
 			seen.push(value.length);
 			if (value.length === 1) await client.event.fire("deploy", { payload: "2" });
 			if (value.length === 2) break;
 		}
+
 		expect(seen.at(-1)).toBe(2);
 		ending.abort();
 	});

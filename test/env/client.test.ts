@@ -27,6 +27,7 @@ describe("client", () => {
 		const { kv, session } = consul.client;
 		const key = "a b/ü?#%+&=/é";
 		expect(await kv.put(key, "v", { flags: 2n ** 64n - 1n })).toBe(true);
+
 		const { value: pair } = await kv.get(key);
 		expect(pair).toMatchObject({ Key: key, Flags: 2n ** 64n - 1n });
 		expect(pair && kvText(pair)).toBe("v");
@@ -35,11 +36,13 @@ describe("client", () => {
 		expect((await kv.raw(key)).value).toEqual(Buffer.from([0xff, 0]));
 		expect((await kv.keys("a b/")).value).toEqual([key]);
 		expect((await kv.keys("", { separator: "/" })).value).toEqual(["a b/"]);
+
 		const id = await session.create({ TTL: "10s" });
 		expect(await kv.put(key, "locked", { acquire: id })).toBe(true);
 		expect((await kv.get(key)).value?.Session).toBe(id);
 		expect(await kv.put(key, "free", { release: id })).toBe(true);
 		expect((await session.renew(id))?.ID).toBe(id);
+
 		await session.destroy(id);
 		expect(await session.renew(id)).toBeUndefined();
 		expect((await session.info(id)).value).toBeUndefined();
@@ -56,19 +59,23 @@ describe("client", () => {
 			Tags: ["a"],
 			Check: { TTL: "60s", CheckID: "c 1" },
 		});
+
 		expect((await agent.services())["web/1"]).toMatchObject({ Service: "web", Port: 80 });
 		expect((await agent.service("web/1"))?.Tags).toEqual(["a"]);
 		expect((await health.service("web", { passing: true })).value).toEqual([]);
+
 		await agent.passCheck("c 1", { note: "fine" });
 		expect((await agent.checks())["c 1"]).toMatchObject({ Status: "passing", Output: "fine" });
 		await agent.updateCheck("c 1", { status: "warning", output: "hm" });
 		expect((await health.checks("web")).value).toMatchObject([{ Status: "warning", Output: "hm" }]);
 		expect((await catalog.service("web", { tags: ["a"] })).value).toMatchObject([{ ServiceID: "web/1" }]);
 		expect((await catalog.services({ filter: 'ServiceName == "web"' })).value).toEqual({ web: ["a"] });
+
 		await agent.serviceMaintenance("web/1", true, { reason: "why not" });
 		expect((await health.state("critical")).value).toMatchObject([{ Notes: "why not" }]);
 		await agent.deregisterService("web/1");
 		expect(await agent.service("web/1")).toBeUndefined();
+
 		const { Config } = await agent.self();
 		expect((await catalog.node(Config.NodeName)).value?.Node.Node).toBe(Config.NodeName);
 		expect((await agent.members()).map(({ Name }) => Name)).toEqual([Config.NodeName]);
@@ -95,18 +102,22 @@ describe("client", () => {
 		await expect
 			.poll(async () => (await event.list({ name: "deploy" })).value.map(({ ID }) => ID), { timeout: 30_000 })
 			.toEqual([fired.ID]);
+
 		const id = await preparedQuery.create({ Name: "q", Service: { Service: "consul" } });
 		expect((await preparedQuery.get(id)).value?.Name).toBe("q");
 		expect((await preparedQuery.execute("q", { limit: 1 })).value).toMatchObject({ Service: "consul", Failovers: 0 });
+
 		await preparedQuery.delete(id);
 		expect(Array.isArray((await coordinate.nodes()).value)).toBe(true);
 		expect(await coordinate.datacenters()).toMatchObject([{ Datacenter: "dc1" }]);
 		expect(await status.peers()).toEqual([await status.leader()]);
 		expect(await catalog.datacenters()).toEqual(["dc1"]);
+
 		const chunks: Buffer[] = [];
 		for await (const chunk of (await snapshot.save()).body) chunks.push(chunk);
 		const file = Buffer.concat(chunks);
 		expect(file.subarray(0, 2)).toEqual(Buffer.from([0x1f, 0x8b]));
+
 		await snapshot.restore(file);
 	});
 
@@ -115,6 +126,7 @@ describe("client", () => {
 		const closing = new AbortController();
 		const seen: string[] = [];
 		const writes: Promise<boolean>[] = [];
+
 		for await (const { value } of watch((query) => kv.list("w/", query), {
 			clock: nodeClock,
 			random: nodeRandom,
@@ -124,6 +136,7 @@ describe("client", () => {
 			if (seen.length === 4) closing.abort();
 			else writes.push(seen.length < 3 ? kv.put(`w/${seen.length}`, "") : kv.delete("w/", { recurse: true }));
 		}
+
 		// A watch can report a write before the writer gets its response, and Consul stops after this test.
 		await Promise.all(writes);
 		expect(seen).toEqual(["", "w/1", "w/1,w/2", ""]);

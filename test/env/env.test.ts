@@ -99,14 +99,17 @@ describe("disco-env", () => {
 		await consul.client.kv.put("service/api/prod/SHADE", "red");
 		const running = start(["-prefix", "service/api/prod", ...childWords()]);
 		expect((await waitForStart(1)).env).toMatchObject({ SHADE: "red", HOME: process.env["HOME"] });
+
 		await consul.client.kv.put("service/api/prod/SHADE", "blue");
 		expect((await waitForStart(2)).env).toMatchObject({ SHADE: "blue" });
 		await consul.client.kv.delete("service/api/prod/SHADE");
 		expect((await waitForStart(3)).env).not.toHaveProperty("SHADE");
 		expect(starts().filter(({ pid }) => alive(pid))).toHaveLength(1);
+
 		running.child.kill("SIGTERM");
 		expect(await running.exited).toEqual({ code: 7, signal: null });
 		expect(signals()).toEqual(["SIGINT", "SIGINT", "SIGTERM"]);
+
 		const said = running.output().match(/(?<=disco-env: ).*(?=: pid)/g);
 		const node = process.execPath;
 		expect(said).toEqual([
@@ -141,18 +144,22 @@ describe("disco-env", () => {
 		const running = start(["-prefix", "app", "-consul-retry-max-backoff", "200ms", ...childWords()], gate.address);
 		await eventually("a warning", () => /cannot reach the agent at .*; retrying/.test(running.output()));
 		expect(starts()).toHaveLength(0);
+
 		await gate.up();
 		const first = await waitForStart(1);
 		expect(first.env).toMatchObject({ a: "1" });
+
 		const before = running.output().length;
 		await gate.down();
 		await consul.client.kv.put("app/a", "2");
 		await eventually("the outage to be noticed", () =>
 			/connection refused[^\n]*attempt=2/.test(running.output().slice(before)),
 		);
+
 		expect(alive(first.pid)).toBe(true);
 		await gate.up();
 		expect((await waitForStart(2)).env).toMatchObject({ a: "2" });
+
 		await gate.down();
 	});
 
@@ -220,6 +227,7 @@ describe("disco-env", () => {
 		await consul.client.kv.put("app/a", "1");
 		const file = join(dir, "config.hcl");
 		writeFileSync(file, "upcase = false");
+
 		const running = start(["-config", file, "-prefix", "app", ...childWords()]);
 		const { pid } = await waitForStart(1);
 		writeFileSync(file, "upcase = = true");
@@ -227,6 +235,7 @@ describe("disco-env", () => {
 		await eventually("the error", () =>
 			running.output().includes(`not reloaded: ${file}:1:10: expected a value, found "="`),
 		);
+
 		expect(alive(pid)).toBe(true);
 		writeFileSync(file, "upcase = true");
 		running.child.kill("SIGHUP");
@@ -296,6 +305,7 @@ describe("disco-env", () => {
 			],
 			`${network}.2:1`,
 		);
+
 		expect(result.exitCode).toBe(14);
 		expect(result.stderr.trim().split("\n").at(-1)).toMatch(
 			new RegExp(`^disco-env: cannot reach the agent at http://${network}.2:1: connection refused`),

@@ -45,6 +45,7 @@ describe("disco-env as process 1", () => {
 			echo "zombies=$zombies odd=$(tr '\\0' '\\n' < /proc/$$/environ | grep '^odd') mark=$(env | grep -c ${reaperMark}) words=$*"
 			exit 7`,
 		);
+
 		const { exitCode, stdout } = await outcome(
 			"unshare",
 			[...inNamespace, "-prefix", "app", "sh", script, "a b", "$c"],
@@ -52,6 +53,7 @@ describe("disco-env as process 1", () => {
 				env: env(),
 			},
 		);
+
 		expect({ exitCode, stdout }).toEqual({ exitCode: 7, stdout: "zombies=0 odd=odd.name=kept mark=0 words=a b $c\n" });
 	});
 
@@ -59,8 +61,10 @@ describe("disco-env as process 1", () => {
 		const line = 'trap "echo usr1" USR1; trap "echo term; exit 9" TERM; echo ready; while :; do sleep 0.05; done';
 		const running = background("unshare", [...inNamespace, "-prefix", "app", "sh", "-c", line], { env: env() });
 		await eventually("ready", () => running.output().includes("ready"));
+
 		// unshare itself is outside the namespace, and its only child is PID 1.
 		const [first = 0] = childrenOf(running.child.pid ?? 0);
+
 		for (const [signal, said] of [
 			["SIGUSR1", "usr1\n"],
 			["SIGUSR1", "usr1\nusr1\n"],
@@ -69,6 +73,7 @@ describe("disco-env as process 1", () => {
 			process.kill(first, signal);
 			await eventually(`${signal}: ${running.output()}`, () => running.output().includes(said));
 		}
+
 		expect((await running.exited).code).toBe(9);
 	});
 

@@ -48,12 +48,14 @@ describe("a log in etcd", () => {
 		await leads(first);
 		await first.write("a");
 		await first.client.grantLease(7, 60, patient);
+
 		const put = { key: base64("other"), value: Buffer.alloc(1_000_000).toString("base64") };
 		for (let isFull = false; !isFull; )
 			isFull = await etcd.post("kv/put", put).then(
 				() => false,
 				(error: Error) => error.message.includes("space exceeded"),
 			);
+
 		await expect(first.write("b")).rejects.toMatchObject({
 			code: "LOG_UNAVAILABLE",
 			retryable: true,
@@ -61,12 +63,15 @@ describe("a log in etcd", () => {
 				'failed to write: etcd is out of space (alarm NOSPACE); compact and defragment it, then run "etcdctl alarm disarm"',
 		});
 		expect(await first.client.status(patient)).toMatchObject({ hasNoSpace: true });
+
 		// Leases can still be renewed, so reads continue.
 		expect(await first.client.renewLease(7, patient)).toBeGreaterThan(0);
 		await first.log.verifyLeader();
+
 		const { header } = (await etcd.post("kv/range", { key: put.key })) as { header: { revision: string } };
 		await etcd.post("kv/compaction", { revision: header.revision, physical: true });
 		await etcd.post("maintenance/defragment", {});
+
 		const { alarms } = (await etcd.post("maintenance/alarm", {})) as { alarms: readonly object[] };
 		for (const alarm of alarms) await etcd.post("maintenance/alarm", { action: "DEACTIVATE", ...alarm });
 		await writes(first, "c");
@@ -96,39 +101,47 @@ describe("a log in etcd", () => {
 		});
 		await etcd.post("auth/user/add", { name: "disco", password: "secret-1" });
 		await etcd.post("auth/user/grant", { user: "disco", role: "disco" });
+
 		const login = (password: string) => ({ login: { user: "disco", password: () => password } });
 		const first = await server(etcd, login("secret-1"));
 		await leads(first);
 		await etcd.post("auth/enable", {});
+
 		const second = await server(etcd, { id: "s2", ...login("secret-1") });
 		for (let at = 0; at < 4; at++) {
 			await writes(first, String(at));
 			// Wait for longer than an unused token stays valid.
 			await new Promise((resolve) => setTimeout(resolve, 1_200));
 		}
+
 		await eventually("the other server has everything", () => second.machine.items.length === 4);
 		expect(first.machine.items).toEqual(["0", "1", "2", "3"]);
 		// The login takes longer than the call timeout.
 		let lagMs = 2_000;
+
 		const password = () => {
 			lagMs = 0;
 			return "secret-1";
 		};
+
 		const slow = openEtcdClient({
 			endpoints: etcd.members,
 			clock: { ...nodeClock, nowMs: () => Date.now() - lagMs },
 			logger: silentLogger,
 			login: { user: "disco", password },
 		});
+
 		ends.push(async () => slow.close());
 		const { succeeded } = await slow.transact({ success: [{ type: "get", key: "disco/dc1/head" }] });
 		expect(succeeded).toBe(true);
+
 		const refusals: string[] = [];
 		for (const options of [login("secret-2"), {}, { ...login("secret-1"), prefix: "elsewhere/" }])
 			await server(etcd, options).catch((error: Error & { code: string }) => {
 				expect(error.code).toBe("ENGINE_REFUSED");
 				refusals.push(error.message);
 			});
+
 		expect(refusals).toHaveLength(3);
 		expect(refusals.join()).not.toContain("secret");
 	});
@@ -138,14 +151,17 @@ describe("a log in etcd", () => {
 		ends.push(async () => rmSync(dir, { recursive: true }));
 		const nowMs = Date.now();
 		const authority = createCa({ commonName: "etcd CA" }, { days: 2, nowMs });
+
 		const issue = (commonName: string) => {
 			const { publicKey, privateKey } = createKeyPair();
 			const subject = { commonName, ipAddresses: [`${network}.4`] };
 			return { key: privateKey, cert: signCertificate(authority, { publicKey, subject, days: 1, nowMs }) };
 		};
+
 		const own = issue("etcd");
 		const files = { "ca.pem": authority.certificate, "cert.pem": own.cert, "key.pem": own.key };
 		for (const [name, content] of Object.entries(files)) writeFileSync(join(dir, name), content);
+
 		const etcd = await etcdWith({
 			flags: [
 				...[`--cert-file=${dir}/cert.pem`, `--key-file=${dir}/key.pem`],
@@ -154,6 +170,7 @@ describe("a log in etcd", () => {
 		});
 		const ca = authority.certificate;
 		const first = await server(etcd, { leaseMs: 60_000, tls: () => ({ ca, ...issue("disco") }) });
+
 		await leads(first);
 		expect(await first.write("a")).toBe(2);
 		const stranger = createCa({ commonName: "stranger" }, { days: 2, nowMs }).certificate;
@@ -167,6 +184,7 @@ describe("a log in etcd", () => {
 		const [member] = etcd.members;
 		const [first, second] = [await server(etcd, { id: "s1" }), await server(etcd, { id: "s2" })];
 		if (member === undefined) throw new Error("no member");
+
 		const leader = () => eventually("a leader", () => [first, second].find(({ log }) => log.state().role === "leader"));
 		await (await leader()).write("a");
 		await member.kill();
@@ -181,6 +199,7 @@ describe("a log in etcd", () => {
 		await eventually("the older state", () => [first, second].every(({ machine }) => machine.items.join() === "a"));
 		await eventually("a new write", async () => (await leader()).write("b"));
 		await eventually("both have it", () => [first, second].every(({ machine }) => machine.items.join() === "a,b"));
+
 		expect([...first.lines, ...second.lines].join("")).toContain("does not contain this server's last entry");
 	});
 });

@@ -38,19 +38,24 @@ describe("a log in a real etcd", () => {
 		const second = await server({ id: "s2" });
 		expect(await first.write("a")).toBe(2);
 		await expect(second.write("b")).rejects.toMatchObject({ code: "NO_LEADER" });
+
 		await same(first, second);
 		expect(second.log.leader()).toMatchObject({ id: "s1", address: "s1:8300" });
 		first.cut();
 		await leads(second);
+
 		// The previous leader stepped down before another one could take over.
 		expect(first.log.state().role).toBe("follower");
 		expect(await second.write("b")).toBe(3);
+
 		first.connect();
 		await same(first, second);
 		expect(first.machine.items).toEqual(["a", "b"]);
+
 		await second.log.transferLeadership("s1");
 		await leads(first);
 		expect(await first.write("c")).toBe(4);
+
 		await first.log.close();
 		await leads(second);
 		expect(second.machine.items).toEqual(["a", "b", "c"]);
@@ -63,19 +68,23 @@ describe("a log in a real etcd", () => {
 		const value = () => randomBytes(50_000).toString("hex");
 		for (let at = 0; at < 60; at++) await first.write(value());
 		await eventually("a snapshot", () => first.log.state().snapshotIndex >= 50);
+
 		expect(first.log.figures()).toMatchObject({
 			isReachable: true,
 			hasNoSpace: false,
 			version: expect.stringMatching(/^3/),
 		});
 		expect(first.log.figures().snapshotBytes).toBeGreaterThan(4_000_000);
+
 		const second = await server({ id: "s2" });
 		expect(second.machine.items).toEqual(first.machine.items);
 		const pieces = new List();
 		pieces.items = ["old", value()];
+
 		const index = await first.log.restore({ pieces: pieces.snapshot(), newestIndex: 500, giveWay: async () => {} });
 		expect(index).toBe(501);
 		expect(first.machine.items).toEqual(pieces.items);
+
 		await same(first, second);
 		expect(await first.write("new")).toBe(502);
 	});

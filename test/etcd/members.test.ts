@@ -48,10 +48,12 @@ describe("three members of etcd", () => {
 			await writes(`while ${member.port} is dead`);
 			await member.start();
 		}
+
 		for (const member of etcd.members) member.freeze();
 		await eventually("no server leads", () => leader() === undefined);
 		await expect(servers[0]?.write("nowhere")).rejects.toMatchObject({ code: "NO_LEADER" });
 		expect(servers[0]?.machine.items).toContain("first");
+
 		for (const member of etcd.members) member.thaw();
 		await writes("last");
 		await same();
@@ -63,6 +65,7 @@ describe("three members of etcd", () => {
 		const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 		const untilMs = performance.now() + faultsMs;
 		const acknowledged = new Map<string, number>();
+
 		const writer = async (name: number) => {
 			for (let count = 0; performance.now() < untilMs; count++) {
 				const text = `${name}.${count}`;
@@ -78,6 +81,7 @@ describe("three members of etcd", () => {
 					}
 			}
 		};
+
 		const faults = async () => {
 			while (performance.now() < untilMs) {
 				const member = pick(etcd.members);
@@ -93,12 +97,15 @@ describe("three members of etcd", () => {
 				await pause(random.next() * 1_000);
 			}
 		};
+
 		await Promise.all([faults(), ...Array.from({ length: 16 }, (_, name) => writer(name))]);
 		await writes("end");
 		await same();
+
 		const items = servers[0]?.machine.items ?? [];
 		expect(new Set(items).size).toBe(items.length);
 		expect(acknowledged.size).toBeGreaterThan(100);
+
 		const applied = new Set(items);
 		expect([...acknowledged.keys()].filter((text) => !applied.has(text))).toEqual([]);
 		process.stdout.write(`${acknowledged.size} acknowledged writes of ${items.length} applied ones\n`);

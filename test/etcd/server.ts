@@ -56,6 +56,7 @@ export function testServer(etcd: Pick<EtcdCluster, "members">, options: TestServ
 		random: nodeRandom,
 		logger: createLogger({ level: "info", clock: nodeClock, write: (line) => void lines.push(line) }),
 	});
+
 	return {
 		log,
 		client,

@@ -84,6 +84,7 @@ async function startTools({ client }: ClusterAgent): Promise<void> {
 	);
 	await eventually("the instance", async () => (await client.catalog.service("api")).value.length === 1);
 	runTool("disco-template", "-http", `${host}:9502`, "-config", path("template.hcl"));
+
 	// A reload while HAProxy is starting would kill it.
 	await eventually("HAProxy's file", () => balancer.reloads() === 1);
 	await balancer.start();
@@ -100,6 +101,7 @@ function startPrometheus(): void {
 		new RegExp(`(alert: (?:${raised})\n.*\n +for: )[1-9]\\w+`, "g"),
 		(_, before: string) => `${before}5s`,
 	);
+
 	writeFileSync(path("alerts.yaml"), shorter);
 	const agents = [1, 2, 3, 4].map((number) => `"${prefix}.${number}:8500"`).join(", ");
 	const config = readFileSync(join(example, "prometheus.yaml"), "utf8")
@@ -107,6 +109,7 @@ function startPrometheus(): void {
 		.replaceAll("HOST", host)
 		.replace("ALERTS", path("alerts.yaml"))
 		.replaceAll("15s", "1s");
+
 	writeFileSync(path("prometheus.yaml"), config);
 	const data = `--storage.tsdb.path=${path("data")}`;
 	const listen = `--web.listen-address=${host}:9090`;

@@ -6,8 +6,8 @@ import { newHost } from "../support/addresses.ts";
 import { background, eventually, succeed } from "../support/programs.ts";
 
 /**
- * Downloads Java clients from Maven Central and compiles them, so it runs only in the release suite. Needs a JDK, Maven, and root
- * for port 53.
+ * Downloads Java clients from Maven Central and compiles them, so it runs only in the release suite. Needs a JDK,
+ * Maven, and root for port 53.
  */
 test("published Java clients of Consul run unchanged", async () => {
 	const host = newHost();
@@ -15,6 +15,7 @@ test("published Java clients of Consul run unchanged", async () => {
 	const agent = background(process.execPath, [
 		...["dist/disco.js", "agent", "-dev", `-bind=${host}`, `-client=${host}`, "-dns-port=53", "-log-level=warn"],
 	]);
+
 	try {
 		const fetching = ["-q", "-B", "-f", "test/examples/java/pom.xml", "dependency:copy-dependencies"];
 		await succeed("mvn", [...fetching, `-DoutputDirectory=${libraries}`], { timeoutMs: 300_000 });

@@ -57,11 +57,13 @@ test("nginx sees all of five instances with the option of examples/nginx-zone", 
 		// The first answer must be sufficient.
 		.replace("valid=1s", "valid=1h");
 	const dirs = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map((name) => `${name}_temp_path ${path(name)};`);
+
 	file(
 		"nginx.conf",
 		`daemon off; pid ${path("pid")}; error_log stderr warn; worker_processes 1; events { }
 		http { access_log off; ${dirs.join(" ")} ${recipe} }`,
 	);
+
 	const nginx = background("nginx", ["-c", path("nginx.conf")]);
 	try {
 		await eventually("an answer", async () => instances.includes(await ask()));

@@ -39,6 +39,7 @@ it("uses only metrics that exist, and every alert has its section in docs/operat
 	const used = [rules, ...dashboards].flatMap((text) =>
 		[...text.matchAll(/\b(?:consul|disco)_\w+/g)].map(([name]) => name.replace(/_(?:bucket|count|sum)$/, "")),
 	);
+
 	expect(used.filter((name) => !known.has(name) && !known.has(`${name}_count`))).toEqual([]);
 	const sections = [...readFileSync("docs/operate/alerts.md", "utf8").matchAll(/^## (\w+)$/gm)].map(([, name]) => name);
 	expect(sections).toEqual(alerts);

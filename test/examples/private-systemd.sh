@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs a command with its own systemd (systemctl --user) in separate namespaces, because systemd is not process 1 where the tests
-# run.
+# Runs a command with its own systemd (systemctl --user) in separate namespaces, because systemd is not process 1 where
+# the tests run.
 # Needs root and the package systemd. private-systemd.sh COMMAND...
 set -euo pipefail
 if [ "${1:-}" != --inside ]; then

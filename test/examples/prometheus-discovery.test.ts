@@ -38,6 +38,7 @@ test("Prometheus' consul_sd_configs follows disco's catalog", async () => {
 	const client = createClient({ address: `${host}:8500` });
 	const register = (id: string, port: number, tags: readonly string[]) =>
 		client.agent.registerService({ ID: id, Name: id.replace(/-.*/, ""), Address: host, Port: port, Tags: [...tags] });
+
 	try {
 		await eventually("the agent", async () => (await client.status.leader()) !== "");
 		await register("shop-1", 9001, ["metrics"]);

@@ -25,6 +25,7 @@ it("Prometheus scrapes a secure cluster with the documented recipe", { timeout: 
 	mkdirSync(join(dir, "bin"));
 	writeFileSync(join(dir, "bin/disco"), `#!/bin/sh\nexec '${process.execPath}' '${program}' "$@"\n`);
 	chmodSync(join(dir, "bin/disco"), 0o755);
+
 	const env = { HOME: dir, XDG_CONFIG_HOME: "", PATH: `${dir}/bin:${process.env["PATH"]}` };
 	// The recipe does not use loopback addresses. On loopback, HTTPS is enabled only if its port is set.
 	const settings = [block("hcl").replace("0.0.0.0", host), "ports { https = 8501 }"].flatMap((each) => ["-hcl", each]);
@@ -33,10 +34,12 @@ it("Prometheus scrapes a secure cluster with the documented recipe", { timeout: 
 	running.push(server);
 	await eventually("the cluster", () => server.output().includes("is ready: TLS"));
 	await succeed("sh", ["-ec", block("sh")], { env, cwd: dir });
+
 	const config = block("yaml").replace(/targets: \[.*?\]/, `targets: ["${host}:8501"]`);
 	writeFileSync(join(dir, "prometheus.yaml"), `global: { scrape_interval: 1s }\n${config}`);
 	const files = [`--config.file=${dir}/prometheus.yaml`, `--storage.tsdb.path=${dir}/series`];
 	running.push(background("prometheus", [...files, `--web.listen-address=${host}:9090`]));
+
 	const value = await eventually("the metric", async () => {
 		const response = await fetch(`http://${host}:9090/api/v1/query?query=consul_raft_can_write`);
 		const { data } = (await response.json()) as { data: { result: { value: [number, string] }[] } };

@@ -64,15 +64,18 @@ describe("lines of the talks", () => {
 			const response = await curl("-X", "PUT", "--data-binary", `@${file}`, `${api}/agent/service/register`);
 			expect(response).toBe("\n200");
 		}
+
 		expect(await json("/agent/services")).toMatchObject({
 			http1: { Address: `${network}.3` },
 			http2: { Address: `${network}.4` },
 		});
+
 		const checks = (await json("/health/checks/http")) as readonly Record<string, unknown>[];
 		expect(checks.map(({ CheckID, Name, ServiceID }) => ({ CheckID, Name, ServiceID }))).toEqual([
 			{ CheckID: "service:http1", Name: "Service 'http' check", ServiceID: "http1" },
 			{ CheckID: "service:http2", Name: "Service 'http' check", ServiceID: "http2" },
 		]);
+
 		const instances = async (name: string) => ((await json(`/catalog/service/${name}`)) as readonly unknown[]).length;
 		expect([await instances("http"), await instances("consul")]).toEqual([2, 1]);
 		expect((await fetch(`http://${host}:8500/ui/`)).status).toBe(200);
@@ -88,19 +91,23 @@ describe("lines of the talks", () => {
 			template,
 			`defaults\n  mode http\n  timeout connect 1s\n  timeout client 1s\n  timeout server 1s\n${published}`,
 		);
+
 		// The agent's own node has critical checks here.
 		const body = '{"Node":"web1","Address":"10.0.0.1","Service":{"Service":"api","Port":5000}}';
 		expect(await curl("-X", "PUT", `${api}/catalog/register`, "-d", body)).toBe("true\n\n200");
+
 		const rendered = await outcome(process.execPath, [
 			...[resolve("dist/disco-template.js"), "-consul-addr", `${host}:8500`, "-once"],
 			...["-template", `${template}:${configuration}`],
 		]);
 		expect(rendered.exitCode, rendered.stderr).toBe(0);
+
 		const text = readFileSync(configuration, "utf8");
 		expect(text).toMatch(/server web1-5000 10\.0\.0\.1:5000\n/);
 		expect(text).toContain(
 			'acl host_api hdr_beg(host) -i api."haproxy.service.consul"\n  use_backend api_backend if host_api\n',
 		);
+
 		const path = `${process.env["PATH"]}:/usr/sbin`;
 		expect(await outcome("haproxy", ["-c", "-q", "-f", configuration], { env: { PATH: path } })).toMatchObject({
 			exitCode: 0,

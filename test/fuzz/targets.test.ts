@@ -19,12 +19,15 @@ it.each(names)("%s: real and changed inputs are parsed or refused", { timeout: 6
 			throw new Error(`the input was ${formatCorpusLine(input)}`, { cause: error });
 		}
 	};
+
 	const known = readCorpus(name);
 	for (const sample of target.samples()) known.push(Buffer.from(sample as Uint8Array));
 	expect(known.length).toBeGreaterThan(0);
+
 	const random = fakeRandom(seed);
 	const mutator = createMutator({ random, corpus: known, words: [], bytesMax: Math.min(target.bytesMax, 8192) });
 	for (const input of readCorpus(name)) await run(input);
+
 	for (let at = 0; at < inputs; at++) {
 		await run(mutator.mutate(known[Math.floor(random.next() * known.length)] as Buffer));
 	}

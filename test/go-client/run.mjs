@@ -53,6 +53,7 @@ function goTest(version, args) {
 		timeout: runMsMax,
 		maxBuffer: outputBytesMax,
 	});
+
 	return { text: stdout + stderr, error };
 }
 

@@ -111,6 +111,7 @@ describe("a pool of disco agents", () => {
 			"-retry-max=1",
 		]);
 		const alone = startClient(`${network}.13`, temporaryDir(), ["-compat", "-node=alone", `-join=${network}.99`]);
+
 		try {
 			expect(await foreign.ended).toBe(1);
 			expect(foreign.output()).toContain("part of wrong datacenter 'dc1'");

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { startAgent, temporaryDir } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { type Background, eventually } from "../support/programs.ts";
-import { requestForever, changeForever, fillWithLargeResponses } from "./busy.ts";
+import { changeForever, fillWithLargeResponses, requestForever } from "./busy.ts";
 import { startSerf } from "./pool.ts";
 
 const network = newNetwork();
@@ -18,6 +18,7 @@ describe("an agent whose HTTP server continuously encodes 31 MB responses", () =
 		const other = await startSerf("s2", `${network}.2`, { join: serf.host });
 		const agent = await startAgent(`${network}.9`, { dir: temporaryDir(), args: ["-log-level=info"] });
 		let clients: readonly Background[] = [];
+
 		/** Returns the number of failures so far, as the agent and the other members report them. */
 		const state = async () => {
 			const { Gauges } = await agent.client.agent.metrics();
@@ -26,6 +27,7 @@ describe("an agent whose HTTP server continuously encodes 31 MB responses", () =
 				...[serf, other].flatMap(({ log }) => log().match(/Suspect n1 .*/g) ?? []),
 				...(agent.output().match(/suspect s\d has failed/g) ?? []),
 			];
+
 			return {
 				probes: of("probes"),
 				missed: of("probes_failed") + of("refutations") + accusations.length,
@@ -37,6 +39,7 @@ describe("an agent whose HTTP server continuously encodes 31 MB responses", () =
 				),
 			};
 		};
+
 		try {
 			const questions = await fillWithLargeResponses(agent);
 			await agent.client.agent.join(`${serf.host}:7946`);

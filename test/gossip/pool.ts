@@ -50,10 +50,12 @@ export async function startSerf(
 	];
 	const agent = background("serf", args);
 	const command = (verb: string, ...rest: readonly string[]) => succeed("serf", [verb, `-rpc-addr=${rpc}`, ...rest]);
+
 	await whileRunning([agent], `serf ${name} answers`, () => command("members"));
 	const monitor: Background = background("serf", ["monitor", `-rpc-addr=${rpc}`, "-log-level=info"]);
 	// The monitor misses events until it has subscribed, which it does before it prints the agent's log.
 	await whileRunning([agent, monitor], `the monitor of ${name} listens`, () => monitor.output().includes("[INFO]"));
+
 	return {
 		name,
 		host,
@@ -95,6 +97,7 @@ export async function startOwn(
 ): Promise<OwnMember> {
 	const events: SerfEvent[] = [];
 	let hasToEnd = false;
+
 	const serf = new Serf({
 		swim: {
 			name,
@@ -126,6 +129,7 @@ export async function startOwn(
 			if (event.kind === "query" && event.name === "uptime") event.respond(new TextEncoder().encode("up here"));
 		},
 	});
+
 	await serf.start();
 	if (options.join !== undefined) await serf.join([{ host: options.join, port }], { ignoreOld: false });
 	return {

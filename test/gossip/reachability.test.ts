@@ -38,6 +38,7 @@ describe("disco reachability", () => {
 					),
 				);
 				expect(exitCode).toBe(2);
+
 				const told = await reachability("-timeout=2s", "-format=json");
 				const { Members, Unknown } = JSON.parse(told.stdout) as AgentReachability;
 				expect(Members.map(({ Name, Status, AckMs }) => [Name, Status, AckMs])).toEqual([
@@ -46,6 +47,7 @@ describe("disco reachability", () => {
 					["s1", 1, expect.any(Number)],
 				]);
 				expect([told.exitCode, Unknown]).toEqual([2, []]);
+
 				return true;
 			});
 

@@ -76,6 +76,7 @@ describe("a pool of real serf agents", () => {
 		const [first] = serfs as [SerfAgent];
 		const all = await own.serf.query("uptime", bytes(""), { ack: true, relayFactor: 2 });
 		expect([...all.acks].sort()).toEqual(["disco", "s1", "s2", "s3"]);
+
 		const responses = new Map(all.responses.map(({ from, payload }) => [from, text(payload).trim()]));
 		expect(responses).toEqual(
 			new Map([
@@ -85,10 +86,12 @@ describe("a pool of real serf agents", () => {
 				["s3", "up"],
 			]),
 		);
+
 		const some = await own.serf.query("uptime", bytes(""), { ack: true, nodes: ["s2", "disco"] });
 		expect([...some.acks].sort()).toEqual(["disco", "s2"]);
 		const tagged = await own.serf.query("uptime", bytes(""), { ack: true, tags: new Map([["of", "^s[13]$"]]) });
 		expect([...tagged.acks].sort()).toEqual(["s1", "s3"]);
+
 		const asked = await first.command("query", "-timeout=3s", "-relay-factor=2", "-node=disco", "uptime");
 		expect(asked).toContain("Response from 'disco': up here");
 		expect(asked).toContain("Total Acks: 1");
@@ -122,23 +125,28 @@ describe("a pool of real serf agents", () => {
 		await eventually("the probes", () => own.serf.swim.prober.probes >= (isLong ? 60 : 20), 60_000);
 		const failed = own.events.flatMap((event) => (event.kind === "failed" ? [event.member.name] : []));
 		expect([failed, own.serf.swim.members.refutations]).toEqual([["s3"], 0]);
+
 		const third = serfs.pop() as SerfAgent;
 		await third.stop("SIGKILL");
 		await eventually("we see it fail", () => own.statusOf("s3") === "failed", 60_000);
 		await own.serf.forceLeave("s3", false);
 		expect(own.statusOf("s3")).toBe("left");
+
 		await everybodySees("s3", "left");
 		await serfs[0]?.command("force-leave", "-prune", "s3");
 		await eventually("their force-leave reaches us", () => own.statusOf("s3") === undefined);
+
 		const [first, second] = serfs as [SerfAgent, SerfAgent];
 		await second.command("leave");
 		await eventually("we see it leave", () => own.statusOf("s2") === "left");
 		expect(own.events.some((event) => event.kind === "failed" && event.member.name === "s2")).toBe(false);
+
 		await second.stop();
 		serfs = [first];
 		expect(own.serf.swim.members.refutations).toBe(0);
 		expect(first.log()).not.toContain("Refuting");
 		expect(first.log()).not.toMatch(/Suspect disco/);
+
 		await own.serf.leave();
 		await own.serf.close();
 		await everybodySees("disco", "left");
@@ -157,6 +165,7 @@ describe("lost packets", () => {
 			drops: ({ host }) => drops.includes(host),
 			swim: { probeIntervalMs: 500, probeTimeoutMs: 200, suspicionMult: 2, suspicionMaxTimeoutMult: 1 },
 		});
+
 		try {
 			const probesOf = (name: string) => own.serf.swim.members.list.get(name)?.status;
 			await eventually("both are there", () => own.statusOf("s1") === "alive" && own.statusOf("s2") === "alive");

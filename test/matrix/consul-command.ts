@@ -54,10 +54,12 @@ export const consulCommandRows: readonly Row[] = [
 		);
 		await consul("services", "register", file);
 		await consul("services", "register", "-name=db", "-port=5432", "-tag=primary", "-meta=rack=7");
+
 		expect(await consul("catalog", "services", "-tags")).toMatch(/^db +primary\n(.*\n)*web +a\n/m);
 		await consul("maint", "-enable", "-service=web-1", "-reason=repair");
 		expect(await consul("maint")).toMatch(/ID: +web-1\n +Reason: repair/);
 		expect((await disco.client.health.service("web", { passing: true })).value).toEqual([]);
+
 		await consul("maint", "-disable", "-service=web-1");
 		expect((await disco.client.health.service("web", { passing: true })).value).toHaveLength(1);
 		await consul("services", "deregister", file);
@@ -75,8 +77,10 @@ export const consulCommandRows: readonly Row[] = [
 		]) {
 			expect(JSON.parse(await consul("watch", `-type=${type}`, ...options)), type).toBeTruthy();
 		}
+
 		const report = join(dir(), "seen");
 		const handler = `cat >> ${report}; echo >> ${report}`;
+
 		const seen = (text: string) => () => {
 			try {
 				return readFileSync(report, "utf8").includes(text);
@@ -84,12 +88,14 @@ export const consulCommandRows: readonly Row[] = [
 				return false;
 			}
 		};
+
 		const env = { CONSUL_HTTP_ADDR: disco.address };
 		const program = consulProgram();
 		const watching = [
 			background(program, ["watch", "-type=key", "-key=w/key", handler], { env }),
 			background(program, ["watch", "-type=event", "-name=deploy", handler], { env }),
 		];
+
 		try {
 			await eventually("the first value", seen('"Value":"MQ=="'));
 			await disco.client.kv.put("w/key", "2");
@@ -99,6 +105,7 @@ export const consulCommandRows: readonly Row[] = [
 		} finally {
 			for (const each of watching) await each.stop("SIGKILL");
 		}
+
 		await disco.client.kv.delete("w/", { recurse: true });
 	}),
 	row("lock and semaphore, shared with `disco lock`", async (consul, world) => {
@@ -129,8 +136,10 @@ export const consulCommandRows: readonly Row[] = [
 		expect(await consul("operator", "autopilot", "state")).toMatch(/^Healthy: +true$/m);
 		expect(await consul("reload")).toMatch(/reload triggered/);
 		expect(await consul("join", disco.address.split(":")[0] ?? "")).toMatch(/joined cluster by contacting 1 nodes/);
+
 		const env = { CONSUL_HTTP_ADDR: disco.address };
 		const monitor = background(consulProgram(), ["monitor", "-log-level=debug"], { env });
+
 		try {
 			await eventually("a line of the log", async () => {
 				await disco.client.agent.self();
@@ -175,12 +184,15 @@ export async function expectMutualExclusion(world: World, server: "disco" | "con
 		"locks/both",
 		`echo ${who} in >> ${report}; sleep 0.3; echo ${who} out >> ${report}`,
 	];
+
 	await Promise.all([
 		...["c1", "c2"].map((who) => world.consulCommand(agent, ...hold(who))),
 		...["d1", "d2"].map((who) => world.discoCommand(agent, ...hold(who))),
 	]);
+
 	const lines = readFileSync(report, "utf8").trim().split("\n");
 	expect(lines).toHaveLength(8);
+
 	// No program gets the lock before the previous holder has released it.
 	for (let at = 0; at < lines.length; at += 2) {
 		expect([lines[at], lines[at + 1]]).toEqual([lines[at], lines[at]?.replace(" in", " out")]);

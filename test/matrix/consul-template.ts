@@ -30,6 +30,7 @@ export const consulTemplateRows: readonly Row[] = [
 			const Check = { TTL: "1h", Status: "passing" as const };
 			await agent.registerService({ ID: `api-${number}`, Name: "api", Address: `10.0.0.${number}`, Port: 5000, Check });
 		}
+
 		const dir = world.dir();
 		const template = join(dir, "in.ctmpl");
 		writeFileSync(
@@ -40,12 +41,14 @@ export const consulTemplateRows: readonly Row[] = [
 use_backend {{ .Name }}_backend if host_{{ .Name }}
 {{ end }}`,
 		);
+
 		const [theirs, ours] = [join(dir, "theirs"), join(dir, "ours")];
 		const address = ["-consul-addr", world.disco.address, "-once"];
 		await succeed("consul-template", [...address, "-template", `${template}:${theirs}`]);
 		await succeed(process.execPath, ["dist/disco-template.js", ...address, "-template", `${template}:${ours}`]);
 		expect(contents(theirs)).toMatch(/server .*-5000 10\.0\.0\.1:5000/);
 		expect(contents(theirs)).toBe(contents(ours));
+
 		for (const number of [1, 2]) await agent.deregisterService(`api-${number}`);
 	}),
 	row("follows keys, services, nodes and datacenters, and runs a command at each change", async (world) => {
@@ -57,6 +60,7 @@ use_backend {{ .Name }}_backend if host_{{ .Name }}
 			template,
 			'{{ keyOrDefault "t/a" "none" }} {{ range ls "t/" }}{{ .Key }},{{ end }} {{ range service "t" }}{{ .Port }}{{ end }} {{ len nodes }} {{ datacenters }}',
 		);
+
 		const args = ["-template", `${template}:${output}:cat ${output} >> ${output}.log; echo >> ${output}.log`];
 		await withConsulTemplate(world, args, async () => {
 			await eventually("the first", () => contents(output) === "none   1 [dc1]");
@@ -67,6 +71,7 @@ use_backend {{ .Name }}_backend if host_{{ .Name }}
 			await agent.deregisterService("t");
 			await eventually("it is gone", () => contents(output) === "1 a,  1 [dc1]");
 		});
+
 		expect(contents(`${output}.log`)).toContain("none   1 [dc1]\n");
 		await kv.delete("t/", { recurse: true });
 	}),
@@ -78,10 +83,12 @@ use_backend {{ .Name }}_backend if host_{{ .Name }}
 			const template = join(dir, "in.ctmpl");
 			writeFileSync(template, '{{ key "e/a" }}');
 			await kv.put("e/a", "1");
+
 			const output = (name: string) => join(dir, name);
 			const log = output("log");
 			const exec = `sh -c 'cat ${output("x")} >> ${log}; echo >> ${log}; exec sleep 60 >/dev/null 2>&1'`;
 			const dedup = (name: string) => ["-dedup", "-template", `${template}:${output(name)}`];
+
 			await withConsulTemplate(world, ["-template", `${template}:${output("x")}`, "-exec", exec], () =>
 				withConsulTemplate(world, dedup("y"), () =>
 					withConsulTemplate(world, dedup("z"), async () => {
@@ -92,6 +99,7 @@ use_backend {{ .Name }}_backend if host_{{ .Name }}
 					}),
 				),
 			);
+
 			await kv.delete("e/", { recurse: true });
 			await kv.delete("consul-template/", { recurse: true });
 		},

@@ -41,6 +41,7 @@ export const curlRows: readonly Row[] = [
 					checks: { name: "Health api", http: "http://127.0.0.1:5000/api/health", interval: "10s" },
 				},
 			});
+
 			await curl(`--request PUT --data @${payload} http://consul:8500/v1/agent/service/register`);
 			const mixed = {
 				Name: "service1",
@@ -48,6 +49,7 @@ export const curlRows: readonly Row[] = [
 				port: 8080,
 				Check: { http: "http://127.0.0.1:8080/health", interval: "5s" },
 			};
+
 			await curl(`-X PUT -d '${JSON.stringify(mixed)}' http://localhost:8500/v1/agent/service/register`);
 			const http1 = file(world, "http1_checkhttp.json", {
 				ID: "http1",
@@ -56,10 +58,12 @@ export const curlRows: readonly Row[] = [
 				Port: 80,
 				check: { http: "http://127.0.0.1:80", interval: "10s", timeout: "1s" },
 			});
+
 			await curl(`-X PUT --data-binary @${http1} http://localhost:8500/v1/agent/service/register`);
 			const services = JSON.parse(await curl("127.0.0.1:8500/v1/agent/services")) as Json;
 			expect(Object.keys(services).sort()).toEqual(["api-1", "http1", "service1"]);
 			expect(services["api-1"]).toMatchObject({ Service: "api", Address: "127.0.0.1", Port: 5000, Tags: ["demo"] });
+
 			const [check] = JSON.parse(await curl("-s http://localhost:8500/v1/health/checks/http | jq ."));
 			expect(check).toMatchObject({ CheckID: "service:http1", Name: "Service 'http' check", ServiceID: "http1" });
 			for (const id of Object.keys(services)) await world.disco.client.agent.deregisterService(id);

@@ -20,6 +20,7 @@ export const onConsulRows: readonly Row[] = [
 		const disco = (...args: readonly string[]) => world.discoCommand(consul, ...args);
 		await disco("kv", "put", "-flags=7", "m/a", "1");
 		expect(await disco("kv", "get", "-recurse", "m/")).toBe("m/a:1\n");
+
 		const file = join(dir(), "kv.json");
 		writeFileSync(file, await disco("kv", "export", "m/"));
 		await disco("kv", "delete", "-recurse", "m/");
@@ -27,18 +28,22 @@ export const onConsulRows: readonly Row[] = [
 		expect(await disco("kv", "get", "-detailed", "m/a")).toMatch(/Flags +7\n/);
 		expect(await disco("catalog", "nodes")).toMatch(/dc1/);
 		expect(await disco("members")).toMatch(/ alive /);
+
 		await disco("services", "register", "-name=web", "-port=80");
 		await disco("maint", "-enable", "-service=web", "-reason=r");
 		expect(await disco("maint")).toMatch(/Reason: r/);
+
 		await disco("services", "deregister", "-id=web");
 		expect(await disco("event", "-name=deploy", "x")).toMatch(/^Event ID: /);
 		const snapshot = join(dir(), "state.snap");
 		await disco("snapshot", "save", snapshot);
 		await disco("kv", "delete", "m/a");
 		await disco("snapshot", "restore", snapshot);
+
 		expect(await disco("kv", "get", "m/a")).toBe("1\n");
 		expect(await disco("operator", "raft", "list-peers")).toMatch(/ leader +true/);
 		expect(await disco("operator", "autopilot", "state")).toMatch(/^Healthy: +true$/m);
+
 		await disco("kv", "delete", "-recurse", "m/");
 	}),
 	row("`disco` command", "lock, shared with `consul lock`; watch", async (world) => {
@@ -53,6 +58,7 @@ export const onConsulRows: readonly Row[] = [
 			const template = join(dir(), "in.ctmpl");
 			const output = `${template}.out`;
 			writeFileSync(template, '{{ keyOrDefault "t/a" "none" }} {{ range service "t" }}{{ .Port }}{{ end }}');
+
 			const args = [
 				"dist/disco-template.js",
 				"-consul-addr",
@@ -61,6 +67,7 @@ export const onConsulRows: readonly Row[] = [
 				`${template}:${output}:date`,
 			];
 			const program = background(process.execPath, args);
+
 			try {
 				await eventually("the first", () => contents(output) === "none ");
 				await consul.client.agent.registerService({ Name: "t", Port: 7 });
@@ -69,6 +76,7 @@ export const onConsulRows: readonly Row[] = [
 			} finally {
 				await program.stop();
 			}
+
 			await consul.client.agent.deregisterService("t");
 			await consul.client.kv.delete("t/", { recurse: true });
 		},
@@ -83,6 +91,7 @@ export const onConsulRows: readonly Row[] = [
 			const program = background(process.execPath, ["dist/disco-env.js", "-prefix", "app", "sh", "-c", line], {
 				env: { CONSUL_HTTP_ADDR: consul.address },
 			});
+
 			try {
 				await eventually("the first", () => contents(report) === "1\n");
 				await consul.client.kv.put("app/A", "2");
@@ -90,6 +99,7 @@ export const onConsulRows: readonly Row[] = [
 			} finally {
 				await program.stop();
 			}
+
 			await consul.client.kv.delete("app/", { recurse: true });
 		},
 	),
@@ -106,9 +116,11 @@ export const onConsulRows: readonly Row[] = [
 					environment: { SERVICE_5000_NAME: "web", SERVICE_TAGS: "a" },
 				}),
 			);
+
 			const args = ["dist/disco-registrator.js", "-source", `dir=${path}`, "-ip", "10.0.0.7", "-cleanup"];
 			const program = background(process.execPath, [...args, `consul://${consul.address}`]);
 			const services = async () => Object.values(await consul.client.agent.services());
+
 			try {
 				await eventually("the service", async () => (await services()).some(({ Service }) => Service === "web"));
 				expect(await services()).toMatchObject([{ Address: "10.0.0.7", Port: 5000, Tags: ["a"] }]);

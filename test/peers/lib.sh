@@ -1,5 +1,5 @@
-# Functions for the scripts in this folder, which run other people's programs against a disco agent. peers.test.ts starts each of
-# them in a network with only loopback, where all their processes end with them.
+# Functions for the scripts in this folder, which run other people's programs against a disco agent. peers.test.ts
+# starts each of them in a network with only loopback, where all their processes end with them.
 set -uo pipefail
 [ "$(ip -o link | wc -l)" = 1 ] || { echo "this script needs a network that has only loopback"; exit 1; }
 # shellcheck source=scripts/check.sh

@@ -1,5 +1,6 @@
 #!/bin/bash
-# Nomad registers services and renders templates with workload identities, under access control. The last line is `N passed, N failed`.
+# Nomad registers services and renders templates with workload identities, under access control. The last line is `N
+# passed, N failed`.
 source test/peers/lib.sh
 export CONSUL_HTTP_TOKEN=5e0f7d2a-0000-4000-8000-000000000001
 start_agent -hcl="acl { enabled = true, default_policy = \"deny\", tokens { initial_management = \"$CONSUL_HTTP_TOKEN\", agent = \"$CONSUL_HTTP_TOKEN\" } }"
@@ -65,7 +66,8 @@ job "web" {
   }
 }
 END
-# As root, Nomad would change the control groups of this machine. Another user may not be able to reach the folder of the tools.
+# As root, Nomad would change the control groups of this machine. Another user may not be able to reach the folder of
+# the tools.
 cp -L "$(command -v nomad)" nomad
 setpriv --reuid=nobody --regid=nogroup --clear-groups ./nomad agent -dev -log-level=info -config=nomad.hcl >nomad.log 2>&1 &
 

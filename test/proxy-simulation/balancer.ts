@@ -5,7 +5,7 @@ import { edgeBalancerDir } from "../../lib/routes/local-routes.ts";
 import type { HostCertificate } from "../../template/balancer/certificates/index.ts";
 import { type Compiled, compile } from "../../template/balancer/compile.ts";
 import { type DesiredState, ManagedProxy, type ProxyProcess } from "../../template/balancer/proxy/managed-proxy.ts";
-import { httpsHosts, buildSnapshot } from "../../template/balancer/proxy/snapshot.ts";
+import { buildSnapshot, httpsHosts } from "../../template/balancer/proxy/snapshot.ts";
 import type { RoutesRecord } from "../../template/balancer/proxy/template-data.ts";
 import { Reconciler } from "../../template/balancer/reconcile.ts";
 import { type Claim, parseClaims } from "../../template/balancer/routes/labels.ts";

@@ -9,7 +9,6 @@ import { HaproxyClient, HaproxyMaster, ignoreNoReply, nodeHaproxyClient } from "
 import { nodeClock } from "../../lib/node/index.ts";
 import { haproxyCommand } from "../../template/balancer/proxy/built-in.ts";
 import { routePaths } from "../../template/balancer/proxy/files.ts";
-import { parseBackends, parseInfo } from "../../template/haproxy/parse-replies.ts";
 import {
 	countersCommand,
 	mapText,
@@ -17,6 +16,7 @@ import {
 	parseServers,
 	RuntimeCertificates,
 } from "../../template/haproxy/index.ts";
+import { parseBackends, parseInfo } from "../../template/haproxy/parse-replies.ts";
 import { writeCertificate } from "../routes/support.ts";
 import { programPath } from "../support/tools.ts";
 import { Host } from "./model/host.ts";
@@ -150,7 +150,8 @@ async function observe({ system, client, breakFile, holdRequest }: Subject, path
 	const status = async () => ({ ...(await master.settled({ timeoutMs, signal, pid })), pid: 0 });
 	seen.push(await status());
 
-	for (const command of commands(paths, pem)) seen.push([command.split("\n")[0], interpretReply(command, await ask(command))]);
+	for (const command of commands(paths, pem))
+		seen.push([command.split("\n")[0], interpretReply(command, await ask(command))]);
 
 	// A transaction that was left open does not block other certificates.
 	await ask(`set ssl cert ${paths.certificates}/a.pem <<\n${pem}\n`);

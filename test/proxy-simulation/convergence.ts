@@ -3,7 +3,10 @@ import type { Scene } from "./events.ts";
 import type { Worker } from "./model/worker.ts";
 import { activeServers } from "./routing.ts";
 
-/** Describes how HAProxy differs from what the containers ask for (invariant 4), or a problem that the balancer still reports. */
+/**
+ * Describes how HAProxy differs from what the containers ask for (invariant 4), or a problem that the balancer still
+ * reports.
+ */
 export function difference(scene: Scene): string | undefined {
 	const { world, edge } = scene;
 	const listening = world.host.workers.filter(({ isListening }) => isListening);

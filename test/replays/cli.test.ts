@@ -1,6 +1,6 @@
 import { it } from "vitest";
 import { checksTimeoutMs, expectChecks } from "../support/checks.ts";
-import { compat, replayPortsEnv, recordings, replayer } from "./support.ts";
+import { compat, recordings, replayer, replayPortsEnv } from "./support.ts";
 
 /** Each of these groups waits for about half a minute, so it runs in parallel with the others. */
 const waits = (file: string) => /\/(agent|cluster|info-version|lock)\.json$/.test(file);

@@ -1,6 +1,6 @@
 import { it } from "vitest";
 import { checksTimeoutMs, expectChecks } from "../support/checks.ts";
-import { compat, replayPortsEnv, recordings, replayer } from "./support.ts";
+import { compat, recordings, replayer, replayPortsEnv } from "./support.ts";
 
 it("the recorded DNS answers", { timeout: checksTimeoutMs }, () => {
 	const agent = "node dist/disco.js agent -dev -config-file {config}";

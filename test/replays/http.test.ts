@@ -3,7 +3,7 @@ import { startAgent } from "../agent/support.ts";
 import { newHost } from "../support/addresses.ts";
 import { checksTimeoutMs, expectChecks } from "../support/checks.ts";
 import { eventually } from "../support/programs.ts";
-import { splitRoundRobin, freshAgent, recordings, replayer, testDir } from "./support.ts";
+import { freshAgent, recordings, replayer, splitRoundRobin, testDir } from "./support.ts";
 
 const scenarios = recordings("http/scenarios");
 const token = "2b778dd9-f5f1-6f29-b4b4-9a5fa948757a";

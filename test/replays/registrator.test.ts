@@ -2,7 +2,7 @@ import { it, onTestFinished } from "vitest";
 import { type Checker, checksTimeoutMs, expectChecks } from "../support/checks.ts";
 import { startEngine } from "../support/docker-engine.ts";
 import { background, succeed, whileRunning } from "../support/programs.ts";
-import { compat, splitRoundRobin, splitCases, replayer, testDir } from "./support.ts";
+import { compat, replayer, splitCases, splitRoundRobin, testDir } from "./support.ts";
 
 /** `needs` names the registry that a case requires, if it is not Consul. */
 type Case = { readonly name: string; readonly needs?: string };
@@ -18,20 +18,24 @@ async function prepare(cases: string, hasAllRegistries: boolean, version?: strin
 	const engine = await startEngine(version);
 	onTestFinished(() => engine.stop(), 60_000);
 	const [enter, ...inside] = engine.inside;
+
 	const start = async (command: readonly string[], probe: readonly string[], response = "") => {
 		const registry = background(enter, [...inside, ...command]);
 		onTestFinished(() => registry.stop("SIGKILL"));
 		const responses = async () => (await succeed(enter, [...inside, ...probe])).includes(response);
 		await whileRunning([registry], "an answer of the registry", responses);
 	};
+
 	const [consul, etcd] = ["http://127.0.0.1:8500", "http://127.0.0.1:2379"];
 	const agent = ["consul", "agent", "-dev", "-log-level=warn", "-enable-script-checks"];
 	await start(agent, ["curl", "-sf", `${consul}/v1/health/service/consul?passing`], "serfHealth");
+
 	if (hasAllRegistries) {
 		await start(["etcd", "--enable-v2", "--data-dir", testDir(), "--logger=zap"], ["curl", "-sf", `${etcd}/health`]);
 		const zookeeper = ["bash", "scripts/zookeeper.sh"];
 		await start([...zookeeper, testDir(), "127.0.0.1"], [...zookeeper, "ask", "127.0.0.1"]);
 	}
+
 	const registries = ["--consul", consul, ...(hasAllRegistries ? ["--etcd2", etcd, "--zk", "127.0.0.1:2181"] : [])];
 	const own = ["--bin", "node dist/disco-registrator.js -compat", "--cases", cases];
 	return { command: [...engine.inside, ...replayer("registrator/replay.mjs", ...own, ...registries)], env: compat };

@@ -1,6 +1,6 @@
 import type { Checker } from "../support/checks.ts";
 import type { DevAgent } from "../support/dev-agents.ts";
-import { compat, splitRoundRobin, splitCases, replayer } from "./support.ts";
+import { compat, replayer, splitCases, splitRoundRobin } from "./support.ts";
 
 type Start = () => Promise<DevAgent>;
 

@@ -11,6 +11,7 @@ async function start(...args: string[]) {
 	onTestFinished(dir.remove);
 	const agent = await startDevAgent(discoWords, host);
 	onTestFinished(() => agent.stop());
+
 	const [one, two] = [await startApplication("127.0.0.1", "one"), await startApplication(host, "two")];
 	for (const application of [one, two]) onTestFinished(() => application.close());
 	const env = { HAPROXY_DOMAIN: "example.com" };
@@ -21,10 +22,12 @@ async function start(...args: string[]) {
 		args,
 		env,
 	});
+
 	onTestFinished(() => balancer.stop());
 	const { client } = agent;
 	const serves = (...names: string[]) =>
 		expect.poll(async () => (await client.catalog.services()).value["haproxy"]?.toSorted()).toEqual(names);
+
 	return { client, balancer, one, two, serves };
 }
 

@@ -18,9 +18,11 @@ test("1,000 hosts need one order, one file and one entry in HAProxy", async () =
 	const site = await startDnsSite(onTestFinished);
 	const balancer = await site.balancer(wildcard);
 	for (let at = 0; at < 1_000; at++) await site.route(`host${at}.example.org`);
+
 	const hasOwners = async () => (await site.agent.client.kv.keys(routeKeys.owners)).value.length === 1_000;
 	await whileRunning([balancer], "the owners of all routes", hasOwners, 400_000);
 	for (let at = 0; at < 1_000; at += 111) await balancer.until(`https://host${at}.example.org/`, "app");
+
 	const delaysMs: number[] = [];
 	for (let at = 0; at < 10; at++) {
 		const startMs = performance.now();
@@ -28,10 +30,12 @@ test("1,000 hosts need one order, one file and one entry in HAProxy", async () =
 		await balancer.until(`https://new${at}.example.org/`, "app");
 		delaysMs.push(Math.round(performance.now() - startMs));
 	}
+
 	process.stdout.write(`from the registration of a further host to its first answer: ${delaysMs.join(", ")} ms\n`);
 	expect(site.pebble.counts()).toEqual({ orders: 1, certificates: 1 });
 	const run = join(site.dataDir, "run");
 	await expect.poll(() => readdirSync(join(run, "certificates"))).toEqual(["+.example.org.pem"]);
+
 	const list = await nodeHaproxyClient.ask(
 		{ path: join(run, "haproxy.sock") },
 		`show ssl crt-list ${run}/certificates.txt`,

@@ -61,6 +61,7 @@ test("one order serves a domain and its hosts, and keeps the other values of the
 	const site = await startDnsSite(onTestFinished);
 	const balancer = await site.balancer({ DISCO_ACME_WILDCARDS: "Example.org." });
 	await whileRunning([balancer], "the certificate", () => site.pebble.counts().certificates > 0);
+
 	for (const name of ["photos.example.org", "example.org", "notes.example.org"]) {
 		await site.route(name);
 		await balancer.until(`https://${name}/`, "app");
@@ -71,6 +72,7 @@ test("one order serves a domain and its hosts, and keeps the other values of the
 	await expect
 		.poll(() => readdirSync(join(site.dataDir, "run/certificates")))
 		.toEqual(["+.example.org.pem", "example.org.pem"]);
+
 	await site.route("*.example.org");
 	await balancer.until("https://other.example.org/", "app");
 	expect(site.pebble.counts()).toEqual({ orders: 1, certificates: 1 });

@@ -68,10 +68,12 @@ describe.each(agents)("certificates that are shared through $name", ({ words }) 
 			log: silentLogger,
 			onChange() {},
 		});
+
 		running.push(certificates);
 		await certificates.start();
 		void certificates.run(new AbortController().signal);
 		certificates.want(new Set(hosts));
+
 		return certificates;
 	};
 	const certificateOf = (certificates: Certificates, name: string) =>
@@ -113,6 +115,7 @@ describe.each(agents)("certificates that are shared through $name", ({ words }) 
 		const hosts = ["shop.localhost", "*.shop.test", `${"a".repeat(60)}.db.internal`];
 		const shared = { keyFile: keyFile("a") };
 		const both = await Promise.all([start("a", hosts), start("b", hosts, shared)]);
+
 		for (const each of both) {
 			for (const name of hosts) {
 				const { pem, source } = await certificateOf(each, name);
@@ -120,9 +123,11 @@ describe.each(agents)("certificates that are shared through $name", ({ words }) 
 				expect(await verify(await localRoot(), pem)).toMatchObject({ exitCode: 0 });
 			}
 		}
+
 		expect(statSync(keyFile("a")).mode & 0o777).toBe(0o600);
 		const { privateKey } = JSON.parse(readFileSync(join(dir, "data/a/shared-keys/local-authority.json"), "utf8")).value;
 		const ca = { certificate: await localRoot(), privateKey };
+
 		for (const names of [{ dnsNames: ["bank.example.com"] }, { ipAddresses: ["192.0.2.1"] }]) {
 			const request = {
 				publicKey: createKeyPair().publicKey,
@@ -138,6 +143,7 @@ describe.each(agents)("certificates that are shared through $name", ({ words }) 
 		const hosts = Array.from({ length: 60 }, (_, index) => `app${index}.test`);
 		const balancer = await start("a", hosts);
 		await certificateOf(balancer, "app59.test");
+
 		const before = balancer.state();
 		balancer.want(new Set([...hosts.slice(1), "new.test"]));
 		const { certificates } = balancer.state();
@@ -146,6 +152,7 @@ describe.each(agents)("certificates that are shared through $name", ({ words }) 
 			false,
 			false,
 		]);
+
 		const first = before.certificates.get("app1.test");
 		expect(certificates.get("app1.test")).toBe(first);
 		aheadMs = 21 * 86_400_000;
@@ -160,11 +167,13 @@ describe.each(agents)("certificates that are shared through $name", ({ words }) 
 		const first = await start("a", hosts, { acme: acme() });
 		const { pem } = await certificateOf(first, "*.secret.example.com");
 		await eventually("the end of the work", async () => (await agent.client.session.list()).value.length === 0);
+
 		const before = await stored();
 		expect(before.map(kvText).join()).not.toContain("PRIVATE KEY");
 		const second = await start("b", hosts, { acme: acme() });
 		await problemOf(second, "shop.test", "routes.key is missing; copy the first balancer's key file");
 		expect(existsSync(keyFile("b"))).toBe(false);
+
 		writeFileSync(keyFile("b"), "secret\n");
 		await problemOf(second, "shop.test", "must contain one line with 32 bytes in base64");
 		writeFileSync(keyFile("b"), Buffer.alloc(32, 1).toString("base64"));
@@ -173,6 +182,7 @@ describe.each(agents)("certificates that are shared through $name", ({ words }) 
 			"*.secret.example.com",
 			"contains a different secret from the one that the other balancers use",
 		);
+
 		expect(second.state()).toMatchObject({ certificates: new Map(), thumbprint: first.state().thumbprint });
 		expect(await stored()).toEqual(before);
 		writeFileSync(keyFile("b"), `\uFEFF${readFileSync(keyFile("a"), "utf8").trim()}\r\n`);
@@ -208,12 +218,15 @@ describe.each(agents)("certificates that are shared through $name", ({ words }) 
 		const first = await start("a", [name], { acme: acme() });
 		const certificate = await certificateOf(first, name);
 		await first.close();
+
 		const balancer = await start("a", [name], { acme: acme({ directory: `https://${host}:1/dir` }) });
 		await problemOf(balancer, name, `cannot reach the CA at ${host}:1`);
 		expect(balancer.state().certificates.get(name)).toEqual(certificate);
+
 		aheadMs = 91 * 86_400_000;
 		await problemOf(balancer, name, "its certificate expired on");
 		balancer.want(new Set());
+
 		await eventually("the removal", async () => {
 			aheadMs += 86_400_000;
 			return (
@@ -230,13 +243,16 @@ describe.each(agents)("certificates that are shared through $name", ({ words }) 
 		const server = createServer(({ url = "" }, response) =>
 			response.end(`${basename(url)}.${balancer?.state().thumbprint}`),
 		);
+
 		onTestFinished(() => void server.close());
 		await once(server.listen(5003, host), "listening");
 		await pebble.resolve(name, host);
+
 		const { orders } = pebble.counts();
 		balancer = await start("a", [name], { acme: acme({ httpPort: 5003 }) });
 		await problemOf(balancer, name, "the CA could not validate the host: ");
 		expect(balancer.state().problems.get(name)).toMatch(/connection refused; the next attempt is at /);
+
 		await eventually("the order in Pebble's log", () => pebble.counts().orders === orders + 1);
 	});
 
@@ -250,6 +266,7 @@ describe.each(agents)("certificates that are shared through $name", ({ words }) 
 		await problemOf(balancer, "192.0.2.1", "cannot be ordered for IP addresses");
 		await problemOf(balancer, "absent.example.com", "has no address in DNS");
 		await balancer.close();
+
 		const failing = await start("c", ["*.example.com"], {
 			...shared,
 			acme: acme({ dnsCommand: "TOKEN=hidden false" }),

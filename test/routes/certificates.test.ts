@@ -6,7 +6,6 @@ import { join } from "node:path";
 import { connect } from "node:tls";
 import { gunzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { isLong, longIt } from "../support/long.ts";
 import { kvText } from "../../client/index.ts";
 import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
 import { routeKeys } from "../../lib/routes/index.ts";
@@ -17,6 +16,7 @@ import { freePort } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { freezeTree } from "../support/balancer.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
+import { isLong, longIt } from "../support/long.ts";
 import { type Pebble, pebbleName, startPebble } from "../support/pebble.ts";
 import { eventually, outcome, succeed, whileRunning } from "../support/programs.ts";
 import { programPath } from "../support/tools.ts";
@@ -54,12 +54,14 @@ class Site {
 	async balancer(index: number, more: Pick<BalancerOptions, "args" | "env"> = {}): Promise<TestBalancer> {
 		const { args, env, dnsCommand, root: ca } = this.pebble;
 		const dataDir = join(this.dir.path, `data${index}`);
+
 		if (index > 0) {
 			const keyFile = join(this.dir.path, "data0/routes.key");
 			await eventually("the key file", () => existsSync(keyFile));
 			mkdirSync(dataDir, { recursive: true, mode: 0o700 });
 			copyFileSync(keyFile, join(dataDir, "routes.key"));
 		}
+
 		const place = {
 			host: `${this.network}.${10 + index}`,
 			httpPort: this.#httpPort,
@@ -72,6 +74,7 @@ class Site {
 			env: { ...env, ...more.env },
 			args: [...args, `-acme-dns-command=${dnsCommand}`, ...(more.args ?? [])],
 		});
+
 		this.balancers[index] = balancer;
 		return balancer;
 	}
@@ -109,6 +112,7 @@ class Site {
 		const serials = () => Promise.all(names.map((name) => this.serial(balancer, name)));
 		const [before, reloads] = [await serials(), await balancer.reloads()];
 		const load = repeat((count) => balancer.ask(`https://${names[count % names.length]}/`), 1);
+
 		try {
 			await cause();
 			await whileRunning(
@@ -120,6 +124,7 @@ class Site {
 		} finally {
 			await load.stop();
 		}
+
 		expect(new Set(load.replies.map(({ status, text }) => (status === 200 ? "answered" : text)))).toEqual(
 			new Set(["answered"]),
 		);
@@ -186,10 +191,12 @@ describe("several balancers with an ACME CA", () => {
 		const wrong = `${site.network}.99`;
 		const before = site.pebble.counts();
 		await site.route("blog.example.com", [wrong]);
+
 		const problem = `resolves to ${wrong}, where no balancer responds`;
 		for (const balancer of balancers)
 			await balancer.report("blog.example.com", "blog", ({ Problems }) => Problems.includes(problem));
 		expect(site.pebble.counts()).toEqual(before);
+
 		if (isLong) {
 			await eventually("the problem in disco routes", async () => {
 				const { exitCode, stdout } = await outcome(process.execPath, [
@@ -200,6 +207,7 @@ describe("several balancers with an ACME CA", () => {
 				return exitCode === 2 && stdout.includes(problem);
 			});
 		}
+
 		await site.pebble.resolve("blog.example.com", first().host);
 		await whileRunning(balancers, "the certificate", () => site.serial(first(), "blog.example.com"), 60_000);
 		for (const balancer of balancers)
@@ -272,6 +280,7 @@ test("orders through the proxy in HTTPS_PROXY, and without a contact that the CA
 }) => {
 	const site = new Site();
 	const asked = new Set<string | undefined>();
+
 	const proxy = createServer().on("connect", ({ url }, client) => {
 		asked.add(url);
 		const server = connectTcp(14_000, site.host);
@@ -279,12 +288,14 @@ test("orders through the proxy in HTTPS_PROXY, and without a contact that the CA
 		client.write("HTTP/1.1 200 OK\r\n\r\n");
 		client.pipe(server).pipe(client);
 	});
+
 	onTestFinished(() => site.stop().finally(() => proxy.close()));
 	await Promise.all([site.start(), once(proxy.listen(0, site.host), "listening")]);
 	const balancer = await site.balancer(0, {
 		args: [`-acme-directory=https://${pebbleName}:14000/dir`, "-acme-email=bücher@example.com"],
 		env: { HTTPS_PROXY: `http://${site.host}:${(proxy.address() as AddressInfo).port}`, NO_PROXY: "other.test" },
 	});
+
 	await site.route("shop.example.com");
 	await balancer.until("https://shop.example.com/", "app");
 	expect([...asked]).toEqual([`${pebbleName}:14000`]);
@@ -301,15 +312,18 @@ test("orders nothing for a host that is added during a reload, until the new HAP
 		string,
 		string,
 	];
+
 	onTestFinished(() => {
 		rmSync(hold, { force: true });
 		return site.stop();
 	});
+
 	// On a reload, the master runs this script again while the old worker continues to serve. It also runs it after each
 	// start, to enter wait mode.
 	const wait = `[[ " $* " != *" -W "* || -n $HAPROXY_MWORKER_WAIT_ONLY ]] || while [ -e ${hold} ]; do touch ${holding}; sleep 0.05; done`;
 	writeFileSync(program, `#!/bin/bash\n${wait}\nexec -a "$0" ${programPath("haproxy")} "$@"\n`, { mode: 0o755 });
 	await site.start();
+
 	const balancer = await site.balancer(0, { args: [`-program=${program}`] });
 	writeFileSync(hold, "");
 	const packed = { route: "http://packed.example.com", route_compress: "true" };
@@ -320,6 +334,7 @@ test("orders nothing for a host that is added during a reload, until the new HAP
 	await whileRunning([balancer], "the end of the first checks", () =>
 		/no balancer responds|got a certificate/.test(balancer.output()),
 	);
+
 	expect(site.pebble.counts().orders).toBe(0);
 	rmSync(hold);
 	await balancer.until("https://shop.example.com/", "app");
@@ -341,15 +356,18 @@ longIt("killing the lock's holder during an order only delays it", async ({ onTe
 	const site = new Site();
 	onTestFinished(() => site.stop());
 	await site.start();
+
 	const [command, holderFile] = [join(site.dir.path, "stalling"), join(site.dir.path, "holder")];
 	const stall = `[ -e ${holderFile} ] || { echo $PPID > ${holderFile}; exec sleep 120; }`;
 	writeFileSync(command, `#!/bin/sh\n${stall}\nexec ${site.pebble.dnsCommand} "$@"\n`, { mode: 0o755 });
 	for (const index of [0, 1, 2]) await site.balancer(index, { args: [`-acme-dns-command=${command}`] });
 	await site.route("*.apps.example.com");
+
 	const holder = await eventually("the order", () =>
 		site.balancers.find(({ child }) => child.pid === Number(readFileSync(holderFile, "utf8"))),
 	);
 	freezeTree(holder.child.pid)("SIGKILL");
+
 	for (const balancer of site.balancers.filter((each) => each !== holder)) {
 		await whileRunning([balancer], "the certificate", () => site.serial(balancer, "x.apps.example.com"), 120_000);
 	}

@@ -77,21 +77,25 @@ describe.each(variants)("routes that change, %#", ({ program, words }) => {
 		const steady = await application("steady");
 		await register(client, "steady", steady, { route: "http://steady.example.com" });
 		await balancer.until("http://steady.example.com/", "steady");
+
 		const socket = connect(balancer.httpPort, host).setEncoding("utf8");
 		const upgrade = `Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Key: ${btoa("0123456789abcdef")}`;
 		socket.write(`GET / HTTP/1.1\r\nHost: steady.example.com\r\n${upgrade}\r\n\r\n`);
 		expect((await once(socket, "data"))[0]).toContain("101");
+
 		const load = loadOn("steady.example.com");
 		for (let number = 1; number <= 20; number++) {
 			await register(client, `site${number}`, steady, { route: `site${number}.example.com` });
 			await balancer.until(`https://site${number}.example.com/`, "steady");
 			if (number > 1) await client.agent.deregisterService(`site${number - 1}`);
 		}
+
 		await eventually("the file has the last route", () =>
 			readFileSync(join(dataDir, "run/routes.map"), "utf8").includes("site20"),
 		);
 		expect(await load.stop()).toMatchObject({ failed: 0, instances: 1 });
 		expect(await balancer.reloads()).toBe(0);
+
 		socket.write("ping");
 		expect(await once(socket, "data")).toEqual(["ping"]);
 		socket.destroy();
@@ -112,20 +116,24 @@ describe.each(variants)("routes that change, %#", ({ program, words }) => {
 		const url = "http://orders.example.com/";
 		await register(client, "orders/1", old, { route: url });
 		await balancer.until(url, "old");
+
 		let sent = 0;
 		const load = repeat((count) => {
 			sent++;
 			return balancer.ask(url, { method: "POST", body: String(count) });
 		});
+
 		await eventually("some orders", () => old.posts.length > 10);
 		await client.agent.deregisterService("1");
 		await balancer.report("http://orders.example.com", "orders", ({ Total }) => Total === 0);
 		await eventually("requests wait", () => sent - load.replies.length === 3);
+
 		// This needs a reload, which must not strand requests in a process that gets no new servers.
 		await register(client, "packed", old, { route: "http://packed.example.com", route_compress: "true" });
 		await eventually("the new file", () =>
 			readFileSync(join(dataDir, "run/haproxy.cfg"), "utf8").includes("compression algo"),
 		);
+
 		// A container is registered before its program listens.
 		next.server.close();
 		await register(client, "orders/2", next, { route: url });
@@ -133,9 +141,11 @@ describe.each(variants)("routes that change, %#", ({ program, words }) => {
 		next.server.listen(next.Port, host);
 		await eventually("more orders", () => next.posts.length > 10);
 		await balancer.until("http://packed.example.com/", "old");
+
 		const replies = await load.stop();
 		expect(replies.filter(({ status }) => status !== 200)).toEqual([]);
 		expect([...old.posts, ...next.posts].map(Number).sort((a, b) => a - b)).toEqual(replies.map((_, at) => at));
+
 		await balancer.oldWorkersEnded();
 	});
 
@@ -144,6 +154,7 @@ describe.each(variants)("routes that change, %#", ({ program, words }) => {
 		await register(client, "drained", site, { route: url, route_hold: "5m" });
 		await balancer.until(url, "site");
 		await client.agent.serviceMaintenance("drained", true);
+
 		const held: Socket[] = [];
 		await eventually("a request waits", async () => {
 			const socket = connect(balancer.httpPort, host);
@@ -154,6 +165,7 @@ describe.each(variants)("routes that change, %#", ({ program, words }) => {
 			);
 			return counters.some(({ backend, open }) => backend.startsWith("route_") && open > 0);
 		});
+
 		await register(client, "late", site, { route: "http://late.example.com", route_header_x_late: "yes" });
 		await eventually("the new file", () => /x-late/i.test(readFileSync(join(dataDir, "run/haproxy.cfg"), "utf8")));
 		await eventually(
@@ -161,6 +173,7 @@ describe.each(variants)("routes that change, %#", ({ program, words }) => {
 			async () => (await client.kv.get("disco/routes/state/owners/late.example.com")).value,
 		);
 		for (const socket of held) socket.resetAndDestroy();
+
 		expect((await balancer.until("http://late.example.com/", "site")).headers["x-late"]).toBe("yes");
 		await client.agent.deregisterService("drained");
 	});
@@ -169,12 +182,14 @@ describe.each(variants)("routes that change, %#", ({ program, words }) => {
 		const url = "http://rolling.example.com/";
 		await register(client, "rolling/v1", await application("v1"), { route: url });
 		await balancer.until(url, "v1");
+
 		const load = loadOn("rolling.example.com");
 		await register(client, "rolling/v2", await application("v2"), {
 			route: url,
 			route_allow: "127.0.0.0/8",
 			route_header_x_version: "2",
 		});
+
 		expect((await balancer.until(url, "v2")).headers["x-version"]).toBe("2");
 		await client.agent.deregisterService("v1");
 		const { answered } = load.report();
@@ -189,6 +204,7 @@ describe.each(variants)("routes that change, %#", ({ program, words }) => {
 		await balancer.until(url, "blue");
 		await register(client, "green", green, { route: `${url},http://pay.example.com` });
 		expect((await balancer.report("pay.example.com", "green")).State).toBe("refused");
+
 		await eventually(
 			"the record",
 			async () => (await client.kv.get("disco/routes/state/owners/pay.example.com")).value,
@@ -196,10 +212,12 @@ describe.each(variants)("routes that change, %#", ({ program, words }) => {
 		await client.agent.deregisterService("b1");
 		await balancer.stop();
 		balancer = await startBalancer(options);
+
 		const held = balancer.ask(url);
 		await register(client, "blue/b2", blue, { route: url });
 		expect((await held).echo?.instance).toBe("blue");
 		expect((await balancer.ask("http://pay.example.com/")).status).toBe(308);
+
 		await client.kv.put("disco/routes/reserved/pay.example.com", "green\n");
 		await balancer.until(url, "green");
 		expect(await balancer.report("pay.example.com", "blue")).toMatchObject({
@@ -219,6 +237,7 @@ describe.each(variants)("routes that change, %#", ({ program, words }) => {
 			...ports,
 			`-eject=${ejected}`,
 		]);
+
 		await eventually("the same text", async () => {
 			const dry = ["-config", join(ejected, "balancer.hcl"), `-consul-addr=${agent.address}`, "-once", "-dry", "-diff"];
 			return (await succeed(process.execPath, [templateProgram, ...dry])) === "";
@@ -231,6 +250,7 @@ describe.each(variants)("routes that change, %#", ({ program, words }) => {
 		const ports = [`-bind=${host}`, `-http-port=${httpPort}`, `-https-port=${httpsPort}`, `-trusted-proxies=${host}`];
 		const words = [`-data-dir=${ejected}/data`, `-program=${program}`, ...ports, `-eject=${ejected}`];
 		await succeed(process.execPath, [templateProgram, "balancer", ...words]);
+
 		const template = await succeed("git", ["show", "a5270d74:template/routes/built-in/haproxy.ctmpl"]);
 		writeFileSync(join(ejected, "haproxy.ctmpl"), template);
 		const site = await application("site");
@@ -242,13 +262,16 @@ describe.each(variants)("routes that change, %#", ({ program, words }) => {
 			route_3: "http://login.example.com",
 			route_3_forward_auth: "gate",
 		});
+
 		const config = ["-config", join(ejected, "balancer.hcl"), `-consul-addr=${agent.address}`];
 		const running = background(process.execPath, [templateProgram, ...config]);
 		onTestFinished(() => running.stop());
+
 		const status = async (name: string, from: string) => {
 			const question = { from: host, headers: { "x-forwarded-for": from } };
 			return (await send({ host, httpPort, httpsPort }, `http://${name}/admin`, question)).status;
 		};
+
 		await whileRunning([running], "the login", async () => (await status("login.example.com", "10.0.0.1")) === 200);
 		expect(await status("former.internal", "10.0.0.1")).toBe(200);
 		expect(await status("former.internal", "198.51.100.7")).toBe(403);

@@ -22,6 +22,7 @@ describe.each([...routeHaproxies().map((program) => `-program=${program}`), "-ki
 				route_request_header_authorization: "",
 				route_request_header_host: "inner.lan",
 			});
+
 			const headers = { "x-tenant": "other", x_tenant: "other", authorization: "Basic x" };
 			const { echo } = await site.balancer.until("https://headers.example.com/", "shop", { headers });
 			expect(echo?.headers).toMatchObject({
@@ -37,6 +38,7 @@ describe.each([...routeHaproxies().map((program) => `-program=${program}`), "-ki
 			const server = createServer(({ url }, response) => {
 				if (url !== "/silent") response.writeHead(200, { "x-frame-options": "DENY", "x-powered-by": "PHP" }).end();
 			});
+
 			await once(server.listen(0, site.host), "listening");
 			onTestFinished(() => void server.close().closeAllConnections());
 			await register(
@@ -51,6 +53,7 @@ describe.each([...routeHaproxies().map((program) => `-program=${program}`), "-ki
 					route_timeout: "1s",
 				},
 			);
+
 			const { headers } = await site.balancer.until("https://secure.example.com/", 200);
 			expect(headers).toMatchObject({
 				"x-content-type-options": "nosniff",
@@ -62,6 +65,7 @@ describe.each([...routeHaproxies().map((program) => `-program=${program}`), "-ki
 			expect((await site.balancer.until("http://plain.example.com/", 200)).headers).not.toHaveProperty(
 				"strict-transport-security",
 			);
+
 			await site.balancer.until("https://secure.example.com/silent", 504);
 		});
 
@@ -78,15 +82,18 @@ describe.each([...routeHaproxies().map((program) => `-program=${program}`), "-ki
 				route_5: "main.example.com,alias.example.com,http://main.example.com",
 				route_5_redirect: "https://main.example.com",
 			});
+
 			const target = async (url: string) => (await site.balancer.until(url, 308)).headers.location;
 			expect(await target("http://moved.example.com/")).toBe("/admin/");
 			expect(await target("http://moved.example.com/dav/x")).toBe("/a%20b/$uri?x='1'#top");
 			expect(await target("http://old.example.com/a?b=c")).toBe("https://example.org/a?b=c");
+
 			await site.balancer.until("http://moved.example.com/admin/users", "shop");
 			expect(await target("https://pi.example.com/")).toBe("https://Pi.example.com/admin/");
 			await site.balancer.until("https://pi.example.com/admin/", "shop");
 			for (const other of ["https://alias.example.com/a", "http://main.example.com/a"])
 				expect(await target(other)).toBe("https://main.example.com/a");
+
 			await site.balancer.until("https://main.example.com/a", "shop");
 		});
 
@@ -127,9 +134,11 @@ describe("CORS", () => {
 		});
 		await balancer.until("http://api.example.com/", 401);
 		await balancer.oldWorkersEnded();
+
 		const args = [`--host-resolver-rules=MAP * ${site.host}`, "--no-proxy-server"];
 		const browser = await chromium.launch({ executablePath: programPath("chromium-headless-shell"), args });
 		onTestFinished(() => browser.close());
+
 		const page = await browser.newPage();
 		const call = async (from: string, to: string, credentials: "include" | "omit", password = "secret") => {
 			await page.goto(origin(from));
@@ -147,6 +156,7 @@ describe("CORS", () => {
 				[origin(to), init] as const,
 			);
 		};
+
 		expect(await call("shop", "api", "include")).toBe(200);
 		expect(await call("shop", "api", "omit", "wrong")).toBe(401);
 		expect(await call("other", "api", "omit")).toBe("blocked");

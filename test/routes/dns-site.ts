@@ -25,16 +25,19 @@ export async function startDnsSite(atEnd: (stop: () => Promise<void> | void) => 
 	const [host, hidden, shown] = [`${network}.1`, `${network}.2`, `${network}.3`];
 	const { path: dir, remove } = newDir();
 	atEnd(remove);
+
 	const kept = <Part extends { stop(): Promise<void> }>(part: Part) => {
 		atEnd(() => part.stop());
 		return part;
 	};
+
 	const zones = {
 		"example.org": [`ns A ${shown}`, '_acme-challenge TXT "foreign"', "_acme-challenge.alias CNAME target"],
 	};
 	const primary = kept(await startKnot({ host: hidden, port: 53, dir, zones }, { host: shown, role: "notify" }));
 	const all = { ...zones, "example.net": [`ns A ${shown}`, `shop A ${host}`] };
 	kept(await startKnot({ host: shown, port: 53, dir, zones: all }, { host: hidden, role: "master" }));
+
 	const httpPort = await freePort(host);
 	const newest = {
 		externalAccountBindingRequired: true,
@@ -54,6 +57,7 @@ export async function startDnsSite(atEnd: (stop: () => Promise<void> | void) => 
 	const pebble = await startAuthority(host);
 	const agent = kept(await startDevAgent(discoWords, host));
 	const application = await startApplication(host, "app");
+
 	atEnd(() => application.close());
 	const dataDir = join(dir, "data");
 	return {

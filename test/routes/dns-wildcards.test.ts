@@ -39,7 +39,8 @@ afterAll(async () => {
 	dir.remove();
 });
 
-const providerWith = (env = {}) => openProvider("rfc2136", providerDependencies({ ...knot.env, ...env }, knot.resolver));
+const providerWith = (env = {}) =>
+	openProvider("rfc2136", providerDependencies({ ...knot.env, ...env }, knot.resolver));
 
 function challenges(provider = providerWith()): DnsChallenges {
 	const secret = new Secret(new Uint8Array(32), nodeRandom);

@@ -67,7 +67,9 @@ test("removing one address keeps the other routes of its service, with their opt
 	const { client } = site.agent;
 	const meta = { route: "a.test", route_compress: "true", route_2: "b.test,c.test", route_2_allow: "lan" };
 	const urls = [`${site.shop.Address}:${site.shop.Port}`];
-	await client.txn.apply(await withStaleInstancesRemoved(client, ["box"], externalRouteOperations({ name: "box", urls, meta })));
+	await client.txn.apply(
+		await withStaleInstancesRemoved(client, ["box"], externalRouteOperations({ name: "box", urls, meta })),
+	);
 	await routes("remove", "a.test");
 	await routes("remove", "c.test");
 	expect((await client.catalog.service("box")).value[0]?.ServiceMeta).toEqual({ route: "b.test", route_allow: "lan" });

@@ -109,6 +109,7 @@ describe.each(routeHaproxies())("forward authentication with %s", (program) => {
 			"x-forwarded-proto": "https",
 			forwarded: "host=public.example.com",
 		};
+
 		await balancer.ask(`${site}/a?b`, { headers: { ...headers, host: "WIKI.example.com." }, from: proxy });
 		expect(questions.at(-1)).toMatchObject({
 			url: "/verify",
@@ -119,12 +120,14 @@ describe.each(routeHaproxies())("forward authentication with %s", (program) => {
 				"x-original-url": "https://wiki.example.com/a?b",
 			},
 		});
+
 		await balancer.ask(site, { headers: { ...headers, host: "wiki.example.com:8080" }, from: office });
 		expect(questions.at(-1)?.headers).toMatchObject({
 			"x-forwarded-host": "wiki.example.com:8080",
 			"x-forwarded-for": office,
 			"x-forwarded-proto": "http",
 		});
+
 		await balancer.ask(site, { headers, from: proxy });
 		expect(JSON.stringify(questions.slice(-3))).not.toContain("public");
 	});

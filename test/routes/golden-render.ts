@@ -10,7 +10,7 @@ import { parseUsers } from "../../template/balancer/options/auth-users.ts";
 import { builtIns, builtInTemplate } from "../../template/balancer/proxy/built-in.ts";
 import { RouteFiles } from "../../template/balancer/proxy/files.ts";
 import { mapEntries, numberedBackends } from "../../template/balancer/proxy/map-entries.ts";
-import { httpsHosts, buildSnapshot } from "../../template/balancer/proxy/snapshot.ts";
+import { buildSnapshot, httpsHosts } from "../../template/balancer/proxy/snapshot.ts";
 import { TemplateData } from "../../template/balancer/proxy/template-data.ts";
 import { templateFunctions } from "../../template/balancer/proxy/template-functions.ts";
 import { parseClaims } from "../../template/balancer/routes/labels.ts";
@@ -53,9 +53,11 @@ export async function renderGolden(lines: readonly string[], kind: "haproxy" | "
 	const config = routesConfig({ ...values, kind, "data-dir": dir, config: join(dir, builtIns[kind].file) });
 	const partials = lines.some((line) => line.includes("_USE=")) ? ["cors.tpl"] : [];
 	const users = new Map([["staff", parseUsers(staff)]]);
+
 	if (lines.includes("ROUTE_AUTH=htpasswd")) users.set("htpasswd", parseUsers(htpasswd));
 	const files = new RouteFiles(config);
 	files.prepare();
+
 	const shop = instance("shop", { ...Object.fromEntries(labels), disco_project: "shop" });
 	const link = config.linkPort > 0 && kind === "haproxy" ? await linkIn(dir, files.paths.run) : undefined;
 	const far = { way: "linked", name: "m2.link", address: "203.0.113.12", port: 8303, tls: link?.tls ?? "" } as const;
@@ -88,18 +90,21 @@ export async function renderGolden(lines: readonly string[], kind: "haproxy" | "
 		},
 		undefined,
 	);
+
 	for (const [name, text] of Object.entries(builtIns[kind].others)) writeFileSync(join(files.paths.run, name), text);
 	await files.writeCertificates(certificates);
-	const data = new TemplateData(config, files).of(snapshot, {
+	const data = new TemplateData(config, files).build(snapshot, {
 		partials: { files: partials, checksum: "" },
 		privateNetworks: privateNetworks({}),
 		outputIsSocket: true,
 		nginxProxyFiles: listNginxProxyFiles(undefined),
 	});
 	const backends = numberedBackends(data.backends.map(({ Backend }) => Backend));
+
 	await files.writeMap(mapEntries(snapshot, { backends, entries: new Map() }, config));
 	const text = await execute(`${builtInTemplate(config)}{{ define "cors.tpl" }}${cors[kind]}{{ end }}`, data);
 	writeFileSync(config.file, text);
+
 	const claims = [...table.refused, ...[...table.routes.values()].flatMap((route) => route.claims)];
 	return {
 		file: config.file,
@@ -117,7 +122,9 @@ async function linkIn(dir: string, runDir: string) {
 
 function insideOf({ routes }: RouteTable) {
 	const scoped = [...routes.values()].filter(({ address }) => address.scope !== undefined);
-	const access = computeAccess(scoped, [{ name: "web", project: "shop", services: ["web"], addresses: ["172.18.0.2"] }]);
+	const access = computeAccess(scoped, [
+		{ name: "web", project: "shop", services: ["web"], addresses: ["172.18.0.2"] },
+	]);
 	const ports = scoped.flatMap(({ address }) => address.port || []);
 	return scoped.length === 0
 		? undefined
@@ -141,6 +148,7 @@ async function execute(contents: string, data: unknown): Promise<string> {
 		({ id }) => ({ value: catalog[id.replace(/\(.*/, "")] }),
 		createPacer(nodeClock),
 	);
+
 	if ("text" in result) return result.text;
 	throw new Error("the template has failed", { cause: result });
 }

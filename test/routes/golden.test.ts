@@ -10,7 +10,8 @@ import { outcome } from "../support/programs.ts";
 import { renderGolden } from "./golden-render.ts";
 import { newDir } from "./support.ts";
 
-// A file in golden/ begins with labels and flags. `npm run golden` writes the rest: how the balancer's files differ from those in plain.txt.
+// A file in golden/ begins with labels and flags. `npm run golden` writes the rest: how the balancer's files differ
+// from those in plain.txt.
 
 const dir = join(import.meta.dirname, "golden");
 const inputOf = (name: string) => (readFileSync(join(dir, name), "utf8").split("\n\n")[0] ?? "").trim().split("\n");

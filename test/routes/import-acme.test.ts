@@ -78,10 +78,12 @@ test("a dry run lists what it would take and leave out, and changes nothing", as
 		previous.issue(["nas.internal"]),
 	);
 	const reasons = [/old.*expired on/, /mixed.*does not match/, /cut.*damaged/, /trial.*staging/, /nas.*local names/];
+
 	expect(await run(file, { dry: true })).toEqual({
 		imported: [expect.stringMatching(/^certificate for good.example.com.*valid until/)],
 		leftOut: reasons.map((reason) => expect.stringMatching(reason)),
 	});
+
 	const ofVersion1 = { Certificates: [{ Certificate: btoa(good.cert), Key: btoa(good.key) }, null] };
 	expect(await run(ofVersion1, { dry: true })).toMatchObject({ imported: { length: 1 }, leftOut: { length: 1 } });
 	for (const other of [null, [], { http: {} }]) await expect(run(other)).rejects.toThrow("not a Traefik acme.json");
@@ -96,12 +98,14 @@ test("certificates serve earlier and later routes without an order, and their ke
 		fileOf(previous.issue(["example.com", "*.example.com"], { agedDays: 0.1 }), previous.issue(names.slice(0, 2))),
 	);
 	await start();
+
 	for (const name of names) {
 		await route(name);
 		await balancer.until(`https://${name}/`, "app");
 	}
 	expect(pebble.counts().orders).toBe(0);
 	expect((await stored()).map(kvText).join()).not.toMatch(/PRIVATE KEY|MIGHAgEAMBMGByqGSM49/);
+
 	await eventually("the wildcard's file", () => existsSync(join(dataDir, "run/certificates/+.example.com.pem")));
 	expect(readdirSync(join(dataDir, "run/certificates"))).not.toContain("a.example.com.pem");
 });

@@ -80,6 +80,7 @@ beforeAll(async () => {
 	mkdirSync(join(files, "dynamic"), { recursive: true });
 	write("traefik/traefik.toml", settings);
 	write("traefik/dynamic/home.yml", dynamic(`http://${host}:${application.Port}`));
+
 	const sites = {
 		blog: "",
 		unlisted: "",
@@ -88,6 +89,7 @@ beforeAll(async () => {
 		api: "slow@file,fast@file",
 		login: "login@file",
 	};
+
 	for (const [name, middlewares] of Object.entries(sites)) {
 		const labels = {
 			...(name !== "unlisted" && { "traefik.enable": "true" }),
@@ -103,6 +105,7 @@ beforeAll(async () => {
 		).services;
 		await register(agent.client, name, application, service?.meta ?? {});
 	}
+
 	await register(agent.client, "notes", application, {
 		route: "notes.example.com/notes/up",
 		route_exact: "/notes/up",
@@ -160,12 +163,14 @@ describe.each(haproxyPrograms())("with %s", (program) => {
 		expect([echo?.url, echo?.headers["x-forwarded-prefix"]]).toEqual(["/a?b", "/v1"]);
 		expect((await balancer.ask("https://nas.example.com/v10")).echo?.url).toBe("/v10");
 		expect((await balancer.until("https://old.example.com/a", 308)).headers.location).toBe("https://nas.example.com/a");
+
 		await balancer.report("old.example.com", "traefik-router-old", ({ Problems }) => Problems.length === 0);
 		const preflight = {
 			method: "OPTIONS",
 			headers: { origin: "https://a.test", "access-control-request-method": "PUT" },
 		};
 		const { headers } = await balancer.ask("https://nas.example.com/", preflight);
+
 		expect([headers["access-control-allow-methods"], headers["access-control-allow-credentials"]]).toEqual([
 			"GET",
 			undefined,

@@ -220,21 +220,26 @@ test("connections to a lost machine end, also those from before a reload, and if
 	const queue = createServer((socket) => socket.on("error", () => {}).write("open"));
 	servers.push(queue);
 	await once(queue.listen(0, `${network}.2`), "listening");
+
 	const place = { Address: `${network}.2`, Port: (queue.address() as AddressInfo).port };
 	await m2.run("queue", place, { route: "tcp://queue.internal:15672", disco_project: "shop" });
+
 	const open = () =>
 		whileRunning([m1.balancer], "a connection", async () => {
 			const socket = connect({ host: m1.node.Address, port: 15672, localAddress: web });
 			const [text] = await Promise.race([once(socket, "data"), once(socket, "close")]);
 			return String(text) === "open" && socket.on("error", () => {});
 		});
+
 	const older = await open();
 	const reloads = await m1.balancer.reloads();
 	await m1.run("packed", await application("packed"), { route: "http://packed.test", route_compress: "true" });
 	await m1.balancer.until("http://packed.test/", "packed");
 	await expect.poll(() => m1.balancer.reloads()).toBeGreaterThan(reloads);
+
 	const newer = await open();
 	const signalM2 = freezeTree(m2.balancer.child.pid);
+
 	try {
 		await m1.balancer.report("tcp://queue.internal:15672", "queue", ({ State }) => State === "down");
 		await agent().client.catalog.deregister({ Node: "m2" });

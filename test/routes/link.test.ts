@@ -94,10 +94,12 @@ test.each([m1, m2])("no request is repeated after it has reached an application 
 		if (url === "/close") socket.destroy();
 		else response.writeHead(Number(url.slice(1)) || 200, { "x-own": "yes" }).end("its own");
 	};
+
 	const name = `once-${machine.node.Node}`;
 	await machine.run(name, await listening(createServer(response)), { route: `http://${name}.test` });
 	await m1.balancer.until(`http://${name}.test/200`, 200);
 	await m1.balancer.oldWorkersEnded();
+
 	const post = (path: unknown) => m1.balancer.ask(`http://${name}.test/${path}`, { method: "POST", body: "x" });
 	for (const status of [425, 502, 503])
 		expect(await post(status)).toMatchObject({ status, text: "its own", headers: { "x-own": "yes" } });
@@ -152,6 +154,7 @@ test("a POST for an instance that has gone waits, and reaches its successor on a
 	await m2.run("move", first, labels);
 	for (const { balancer } of [m1, m2]) await balancer.until("http://move.test/", "first");
 	await first.close();
+
 	const before = await countUndelivered(m2, "link_http");
 	const headers = { host: "move.test", "content-length": 5, expect: "100-continue" };
 	const post = request({ host: m1.balancer.host, port: m1.balancer.httpPort, method: "POST", headers, agent: false });
@@ -159,6 +162,7 @@ test("a POST for an instance that has gone waits, and reaches its successor on a
 		post.on("continue", () => post.end("order")),
 		"response",
 	);
+
 	await expect.poll(() => countUndelivered(m2, "link_http")).toBeGreaterThan(before);
 	await m1.run("move", second, labels);
 	await m2.remove("move");
@@ -171,11 +175,13 @@ test("a silent machine is left out and reported, and the requests that wait for 
 	const slow = createServer(({ url }, response) => url === "/" && response.end());
 	await m2.run("slow", await listening(slow), { route: "http://slow.test" });
 	await m1.balancer.until("http://slow.test/", 200);
+
 	const waiting = m1.balancer.ask("http://slow.test/forever").then(
 		({ status }) => status,
 		() => "closed",
 	);
 	await once(slow, "request");
+
 	const signalM2 = freezeTree(m2.balancer.child.pid);
 	try {
 		expect([502, 503, "closed"]).toContain(await waiting);
@@ -193,6 +199,7 @@ test("a silent machine is left out and reported, and the requests that wait for 
 	} finally {
 		signalM2("SIGCONT");
 	}
+
 	await m1.balancer.until("http://shop.test/", "shop");
 }, 120_000);
 
@@ -213,6 +220,7 @@ test("h2c, HTTPS, TCP and a login service work across the link", async () => {
 	await m2.run("tcp", { Address: host, Port: 7001 }, { route: "tcp://:7000" });
 	await m2.run("login", await listening(login), {});
 	await m1.run("admin", await application("admin"), { route: "http://admin.test", route_forward_auth: "login" });
+
 	for (const { balancer } of [m1, m2]) {
 		expect((await balancer.until("http://h2.test/", 200)).text).toBe("2.0");
 		expect((await balancer.until("http://tls.test/", 200)).text).toBe("tls");
@@ -220,9 +228,11 @@ test("h2c, HTTPS, TCP and a login service work across the link", async () => {
 		await balancer.until("http://admin.test/", "admin", { headers: { cookie: "a" } });
 		await balancer.report("tcp://:7000", "tcp", ({ Problems }) => !Problems.join().includes("not loaded"));
 	}
+
 	for (const { balancer } of [m1, m2]) await balancer.oldWorkersEnded();
 	const waiting = readUntilClosed(m1.node.Address, 7000);
 	await expect.poll(() => countUndelivered(m2, "link_tcp")).toBeGreaterThan(0);
+
 	await listening(
 		createTcpServer((socket) => socket.on("error", () => {}).end("ready")),
 		7001,
@@ -261,6 +271,7 @@ test("a sticky client keeps its instance at every entrance, and ROUTE_PREFER kee
 		route_2: "http://near.test",
 		route_2_prefer: "local",
 	};
+
 	for (const [machine, name] of [
 		[m2, "a"],
 		[m2, "b"],
@@ -269,15 +280,18 @@ test("a sticky client keeps its instance at every entrance, and ROUTE_PREFER kee
 		await machine.run(`cart/${name}`, await application(name), labels);
 		for (const { balancer } of [m1, m2]) await balancer.until("http://cart.test/", name);
 	}
+
 	for (const name of ["a", "b", "c"]) {
 		const { headers } = await m1.balancer.until("http://cart.test/", name);
 		const cookie = headers["set-cookie"]?.[0]?.split(";")[0] ?? "";
 		for (const { balancer } of [m1, m1, m2, m2])
 			expect((await balancer.ask("http://cart.test/", { headers: { cookie } })).echo?.instance).toBe(name);
 	}
+
 	const six = () =>
 		Promise.all(Array.from({ length: 6 }, async () => (await m1.balancer.ask("http://near.test/")).echo?.instance));
 	await expect.poll(six).toEqual(Array(6).fill("c"));
+
 	await m1.remove("c");
 	await m1.balancer.until("http://near.test/", "a");
 });
@@ -302,12 +316,14 @@ test("without an agent, a machine follows its own containers and uses the link, 
 	await m1.balancer.stop();
 	await m1.start(`${network}.1:1`);
 	await m1.balancer.until("http://shop.test/", "shop");
+
 	const next = await application("next");
 	m1.services.delete("old");
 	m1.runUnseen("news", next, { route: "http://news.test" });
 	m1.runUnseen("admin/open", next, { route: "http://admin.test" });
 	m1.runUnseen("blog/next", next, { route: "http://blog.test" });
 	await m1.balancer.until("http://blog.test/", "next");
+
 	expect((await m1.balancer.ask("http://news.test/")).status).toBe(404);
 	expect((await m1.balancer.ask("http://admin.test/")).status).toBe(401);
 	expect((await m1.balancer.report("", "news")).Problems[0]).toContain("waits until the cluster has a leader");

@@ -96,6 +96,7 @@ describe.each(routeHaproxies())("%s", { timeout: 60_000 }, (program) => {
 		);
 		onTestFinished(async () => void (await follower.stop()));
 		await until("the follower", () => follower.output().includes("Following"));
+
 		for (const path of ["/ok/1", "/ok/2"]) {
 			await site.balancer.ask(`http://shop.example.com${path}`);
 			await until(path, () => follower.output().includes(path));
@@ -117,17 +118,21 @@ describe.each(routeHaproxies())("%s", { timeout: 60_000 }, (program) => {
 			Promise.allSettled([once(connect({ host, port: tcpPort, localAddress: visitor }).resume(), "close")]);
 		await knock();
 		await logged(`tcp://:${tcpPort}`, "not in ROUTE_ALLOW");
+
 		expect((await routes("ban", `${host}/24`)).stderr).toContain("trusted proxy");
 		expect(await routes("ban", visitor, "2001:DB8::1/32", "-for", "1h")).toMatchObject({ exitCode: 0, stderr: "" });
 		await balancer.until(url, 403, { from: visitor });
 		await balancer.until(url, 403, forwarded);
 		expect(await logged("shop.example.com", "banned")).toMatchObject({ Service: "shop" });
+
 		await knock();
 		await logged(`tcp://:${tcpPort}`, "banned");
 		expect((await balancer.ask(url, { from: host })).status).toBe(200);
+
 		await routes("unban", visitor);
 		await balancer.until(url, 200, { from: visitor });
 		expect((await routes("bans")).stdout).toMatch(/^NETWORK +ENDS\n2001:db8::\/32 +\d{4}-\S+\n$/);
+
 		await routes("ban", "2001:db8::/32", "-for=1s");
 		await balancer.until(url, 200, forwarded);
 		expect(await balancer.reloads()).toBe(reloads);

@@ -45,6 +45,7 @@ beforeAll(async () => {
 		dataDir: join(dir.path, "data"),
 		args: [`-program=${haproxyPrograms().at(-1)}`, `-certificates=${dir.path}/certificates`],
 	});
+
 	const names = `MAP *.example.com:443 ${host}:${balancer.httpsPort}, MAP * ~NOTFOUND, EXCLUDE ${host}`;
 	browser = await chromium.launch({
 		executablePath: programPath("chromium-headless-shell"),

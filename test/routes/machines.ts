@@ -42,6 +42,7 @@ export class LinkedMachine {
 		mkdirSync(this.dir, { recursive: true });
 		this.report();
 		await this.#agent().client.catalog.register(this.node);
+
 		const args = [
 			"-link-port=8303",
 			"-tcp-ports=7000",
@@ -49,6 +50,7 @@ export class LinkedMachine {
 			`-program=${programPath("haproxy-3.2")}`,
 			...this.flags,
 		];
+
 		this.balancer = await startBalancer({
 			host: this.node.Address,
 			agent,
@@ -94,6 +96,7 @@ export class LinkedMachine {
 			tags: [],
 			status: "passing",
 		} as const;
+
 		this.services.set(container, service);
 		this.report();
 		return service;

@@ -54,11 +54,13 @@ test.each([
 		const agent = background(process.execPath, ["dist/disco.js", "agent", "-node=client", ...flags]);
 		onTestFinished(async () => void (await agent.stop("SIGKILL")));
 		await serve(client, names, "a");
+
 		const address = `${host}:8500`;
 		await eventually(
 			"a server",
 			async () => (await fetch(`http://${address}/v1/disco/service-changes`)).status === status,
 		);
+
 		const [balancer] = await Promise.all([balancerAt(address), balancerAt(address)]);
 		for (const name of names) await balancer.until(urlOf(name), "a");
 		await eventually("all owners", async () => (await client.kv.list(routeKeys.owners)).value.length === names.length);
@@ -102,10 +104,12 @@ test("keeps the instances that the token may no longer read, and notices a new r
 	});
 	const { ID } = await eventually("a policy", () => put("policy", policy("shop")));
 	const { SecretID } = await put("token", { Policies: [{ ID }] });
+
 	await serve(client, ["shop", "blog"], "a");
 	const balancer = await balancerAt(address, { CONSUL_HTTP_TOKEN: SecretID });
 	await balancer.until(urlOf("shop"), "a");
 	expect((await balancer.ask(urlOf("blog"))).status).toBe(404);
+
 	await put(`policy/${ID}`, policy("blog"));
 	await balancer.until(urlOf("blog"), "a");
 	await problem(balancer, /lacks permission 'service:read' on "shop"/);
@@ -121,9 +125,11 @@ test("closes the routes while the token hides the set of options for all routes"
 	});
 	const { ID } = await eventually("a policy", () => put("policy", policy("deny")));
 	const { SecretID } = await put("token", { Policies: [{ ID }] });
+
 	await serve(client, ["shop"], "a");
 	const balancer = await balancerAt(address, { CONSUL_HTTP_TOKEN: SecretID });
 	await balancer.until(urlOf("shop"), "a");
+
 	const status = () => expect.poll(async () => (await balancer.ask(urlOf("shop"))).status, { timeout: 90_000 });
 	await client.kv.put(`${routeKeys.options}default`, "allow=192.0.2.0/24");
 	await balancer.report("http://shop.example.com", "shop", ({ Problems }) =>

@@ -116,12 +116,14 @@ describe.each(variants)("a mistake costs only its own routes, with $program", ({
 		await expect
 			.poll(causes)
 			.toEqual([{ Code: "partial-invalid", Text: expect.stringContaining("its previous version") }]);
+
 		await add("later", { route_compress: "true" });
 		expect((await balancer.until(url("later"), "a")).headers["x-shared"]).toBe("one");
 		await restart();
 		expect((await balancer.ask(url("plain"))).status).toBe(503);
 		expect((await balancer.report(url("plain"), "plain")).State).toBe("down");
 		await expect.poll(causes).toEqual([{ Code: "partial-invalid", Text: expect.stringContaining("are disabled") }]);
+
 		rmSync(join(partials, "backend.tpl"));
 		await balancer.until(url("plain"), "a");
 	});
@@ -152,15 +154,18 @@ describe.each(variants)("a mistake costs only its own routes, with $program", ({
 test("the program ends if one of its loops fails, so that it is started again", async () => {
 	const host = newHost();
 	const dir = newDir();
+
 	// No real agent returns this response, so the code that reads the keys does not expect it.
 	const agent = createHttpServer(({ url = "" }, response) => {
 		if (url.startsWith("/v1/kv/")) response.setHeader("x-consul-index", "1").end("[{}]");
 	});
+
 	await once(agent.listen(0, host), "listening");
 	onTestFinished(() => {
 		agent.close().closeAllConnections();
 		dir.remove();
 	});
+
 	const address = `${host}:${(agent.address() as AddressInfo).port}`;
 	const balancer = await startBalancer({ host, agent: address, dataDir: dir.path, startsWith: null });
 	expect((await balancer.exited).code).toBeGreaterThan(0);

@@ -9,14 +9,17 @@ test("nginx responds to the CA's challenge, and serves the certificate", async (
 	const host = newHost();
 	const dir = newDir();
 	onTestFinished(dir.remove);
+
 	const httpPort = await freePort(host);
 	const pebble = await startPebble({ host, dir: dir.path, httpPort });
 	onTestFinished(pebble.stop);
 	await pebble.resolve("shop.example.com", host);
+
 	const agent = await startAgent(host);
 	onTestFinished(() => agent.kill("SIGKILL"));
 	const shop = await startApplication(host, "shop");
 	onTestFinished(shop.close);
+
 	const balancer = await startBalancer({
 		host,
 		httpPort,
@@ -26,6 +29,7 @@ test("nginx responds to the CA's challenge, and serves the certificate", async (
 		args: ["-kind=nginx", ...pebble.args],
 		env: pebble.env,
 	});
+
 	onTestFinished(() => balancer.stop());
 	await register(agent.client, "shop", shop, { route: "shop.example.com" });
 	await balancer.until("https://shop.example.com/", "shop");

@@ -31,6 +31,7 @@ beforeAll(async () => {
 		startApplication(host, "b"),
 		startApplication(host, "c"),
 	]);
+
 	applications = [a, b, c];
 	const { client, httpAddress } = agent;
 	await register(client, "shop", a, {
@@ -43,6 +44,7 @@ beforeAll(async () => {
 	await register(client, "broken", b, { route: `${site}/broken`, route_header_x_note: "a;\n}" });
 	await register(client, "sticky", b, { route: `${site}/sticky`, route_sticky: "true" });
 	await register(client, "admin", b, { route: "http://admin.internal" });
+
 	const args = ["-kind=nginx", `-trusted-proxies=${proxy}`, "-access-log", `-certificates=${dir.path}/certificates`];
 	balancer = await startBalancer({ host, agent: httpAddress, dataDir: join(dir.path, "data"), ca, args });
 	await register(client, "v2", c, { route: `${site}/api/v2,*.apps.example.com` });
@@ -58,10 +60,12 @@ test("serves HTTPS over HTTP/2, and redirects HTTP", async () => {
 	const socket = connect({ host, port: balancer.httpsPort, servername: "shop.example.com", ca, ALPNProtocols: ["h2"] });
 	await once(socket, "secureConnect");
 	expect(socket.alpnProtocol).toBe("h2");
+
 	socket.destroy();
 	expect((await balancer.ask("http://shop.example.com/a?b")).headers.location).toBe(
 		`${site}:${balancer.httpsPort}/a?b`,
 	);
+
 	const { echo } = await balancer.until(`${site}/`, "a", {
 		headers: { "x-forwarded-proto": "http", "x-forwarded-for": "1.2.3.4" },
 		from: host,

@@ -92,9 +92,11 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 		});
 		expect(echo?.headers).toMatchObject({ "x-forwarded-for": office, "x-forwarded-proto": "https", "x-edge": "yes" });
 		expect(echo?.headers["x-forwarded-port"]).toBe("443");
+
 		const withPort = await balancer.ask("https://shop.example.com/", { headers: { host: "shop.example.com:8443" } });
 		expect(withPort.echo?.headers["x-forwarded-port"]).toBe("8443");
 		const target = `https://shop.example.com:${balancer.httpsPort}/cart?x=1`;
+
 		for (const url of [
 			"http://shop.example.com/cart?x=1",
 			"http://www.example.com/cart?x=1",
@@ -102,6 +104,7 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 		]) {
 			expect((await balancer.until(url, 308)).headers.location).toBe(target);
 		}
+
 		const socket = connectTls({
 			host,
 			port: balancer.httpsPort,
@@ -109,6 +112,7 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 			ca: site.ca,
 			ALPNProtocols: ["h2"],
 		});
+
 		await once(socket, "secureConnect");
 		expect(socket.alpnProtocol).toBe("h2");
 		socket.destroy();
@@ -152,6 +156,7 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 		await add("plain", b, { route: "http://plain.example.com,*.apps.example.com/tunnel" });
 		await loaded("http://both.example.com/", 503);
 		await balancer.until("http://plain.example.com/", "b");
+
 		const status = async (name: string, proto: string, from = proxy) =>
 			(await balancer.ask(`http://${name}`, { headers: { "x-forwarded-proto": proto }, from })).status;
 		for (const name of ["shop.example.com", "both.example.com", "plain.example.com", "x.apps.example.com/tunnel"])
@@ -167,16 +172,19 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 		await balancer.until("http://admin.test/", "a");
 		await balancer.until("http://localhost/", "a");
 		expect(await balancer.reloads()).toBe(before);
+
 		await add("open", a, { route: "http://open.internal", route_allow: "0.0.0.0/0,::/0" });
 		await loaded("http://open.internal/", "a");
 		const status = async (name: string, client: string) =>
 			(await balancer.ask(`http://${name}/`, { headers: { "x-forwarded-for": client }, from: proxy })).status;
+
 		for (const name of ["admin.internal", "ADMIN.internal.:80", "x.localhost", "localhost"]) {
 			for (const client of ["198.51.100.7", "2001:db8::7", "10.0.0.1, 198.51.100.7", "unknown"])
 				expect([name, client, await status(name, client)]).toEqual([name, client, 403]);
 			for (const client of ["192.168.1.2", "100.100.1.2", "fd7a:115c:a1e0::1"])
 				expect([name, client, await status(name, client)]).toEqual([name, client, 200]);
 		}
+
 		expect([await status("open.internal", "2001:db8::7"), await status("admin.test", "198.51.100.7")]).toEqual([
 			200, 200,
 		]);
@@ -186,13 +194,16 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 	test("passes 64 KiB of headers in 200 lines in both directions, with HTTP/1.1 and HTTP/2", async () => {
 		const lines = Array.from({ length: 200 }, (_, at) => [`x-${100 + at}`, "~".repeat(at === 0 ? 30_000 : 168)]);
 		const headers = Object.fromEntries(lines) as Record<string, string>;
+
 		const mirror = createServer({ maxHeaderSize }, (request, response) => {
 			const own = Object.entries(request.headers).filter(([name]) => name in headers);
 			response.writeHead(200, Object.fromEntries(own)).end();
 		});
+
 		await add("mirror", await listening(mirror), { route: "mirror.example.com" });
 		await balancer.until("https://mirror.example.com/", 200);
 		expect((await balancer.ask("https://mirror.example.com/", { headers })).headers).toMatchObject(headers);
+
 		const session = connectHttp2(`https://${host}:${balancer.httpsPort}`, {
 			servername: "mirror.example.com",
 			ca: site.ca,
@@ -200,9 +211,11 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 			maxSendHeaderBlockLength: maxHeaderSize,
 			settings: { maxHeaderListSize: maxHeaderSize },
 		});
+
 		await once(session, "localSettings");
 		const stream = session.request({ ":authority": "mirror.example.com", ...headers }).resume();
 		expect((await once(stream, "response"))[0]).toMatchObject(headers);
+
 		session.destroy();
 		const tooMany = Object.fromEntries(Array.from({ length: 310 }, (_, at) => [`x-${at}`, "1"]));
 		expect([400, 431]).toContain((await balancer.ask("https://mirror.example.com/", { headers: tooMany })).status);
@@ -214,10 +227,12 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 		await add("api", b, { route: "one.apps.example.com/api", route_rewrite: "/" });
 		await add("v2", c, { route: "one.apps.example.com/api/v2" });
 		await loaded("https://one.apps.example.com/api", "b");
+
 		// Until /api is loaded, the wildcard's instance serves this path too.
 		await balancer.until("https://one.apps.example.com/api/v2", "c");
 		await balancer.until("https://one.apps.example.com/", "a");
 		await balancer.until("https://two.apps.example.com/", "c");
+
 		const seen = async (url: string) => {
 			const { echo } = await balancer.ask(`https://${url}`);
 			return `${echo?.instance} ${echo?.url}`;
@@ -235,23 +250,28 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 		const site = "http://wiki.example.com";
 		const load = repeat(() => balancer.ask(`${site}/admin`));
 		await agent.client.kv.put("disco/routes/users/staff", `\ufeff${staff}\r\n\r\n`);
+
 		const labels = { route: site, route_2: `${site}/admin` };
 		await add("wiki", a, { ...labels, route_2_auth: "staff" });
 		await loaded(`${site}/admin`, 401);
 		await balancer.until(`${site}/`, "a");
 		expect((await balancer.ask(`${site}/admin/x`, asAda)).echo?.url).toBe("/admin/x");
+
 		for (const path of ["//admin", "/%61dmin", "/ADMIN/", "/admin;x", "/\\admin", "/%2fadmin/x", "/./admin"]) {
 			expect([path, (await balancer.ask(site + path)).status]).toEqual([path, 401]);
 		}
+
 		for (const path of ["/x/../admin", "/x/%2e%2e/admin", "/%2e/admin", "/x/..;/admin", "/%61dmin/%zz", "/admin%00"]) {
 			expect([path, (await balancer.ask(site + path)).status]).toEqual([path, 400]);
 		}
 		for (const host of ["wiki.example.com/x", "wiki.example.com/", "wiki.example.com:80?"])
 			expect((await balancer.ask(`${site}/admin`, { headers: { host } })).status).toBe(400);
+
 		await add("wiki", a, { ...labels, route_2_auht: "staff" });
 		expect((await balancer.until(`${site}/admin`, 503)).text).toBe("<p>Back soon</p>");
 		const { Problems } = await balancer.report(`${site}/admin`, "wiki");
 		expect(Problems).toEqual(["wiki@n1: ROUTE_2_AUHT is not an option; did you mean ROUTE_2_AUTH?"]);
+
 		const statuses = new Set((await load.stop()).map(({ status }) => status));
 		expect([...statuses].filter((status) => ![401, 404, 503].includes(status))).toEqual([]);
 	});
@@ -277,6 +297,7 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 			route_use: "cors",
 			route_except: "/admin",
 		});
+
 		const { headers } = await loaded("http://text.example.com/", 200, {
 			headers: { "accept-encoding": "gzip" },
 		});
@@ -299,10 +320,12 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 			route_allow: `${office}/32, fd00::/8`,
 			route_limit: "3/1h",
 		});
+
 		const url = "http://inside.example.com/";
 		await loaded(url, 403);
 		const behind = { headers: { "x-forwarded-for": office, "x-forwarded-proto": "https" } };
 		expect((await balancer.ask(url, behind)).status).toBe(403);
+
 		const { echo } = await balancer.ask(url, { ...behind, from: proxy });
 		expect(echo?.headers).toMatchObject({ "x-forwarded-for": `${office}, ${proxy}`, "x-forwarded-proto": "https" });
 		const statuses = [];
@@ -358,16 +381,19 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 		const labels = { route: url, route_sticky: "true" };
 		await add("canary/1", a, { ...labels, route_weight: "3" });
 		await loaded(url, "a");
+
 		const load = repeat(() => balancer.ask(url), 8);
 		await add("canary/2", b, { ...labels, route_weight: "1" });
 		const cookie = (await balancer.until(url, "b")).headers["set-cookie"]?.[0]?.split(";")[0] ?? "";
 		expect((await load.stop()).filter(({ headers }) => headers["set-cookie"] === undefined)).toEqual([]);
+
 		const answersOfB = async (headers: Record<string, string>) => {
 			const instances: unknown[] = [];
 			while (instances.length < 80) instances.push((await balancer.ask(url, { headers })).echo?.instance);
 			expect(instances).not.toContain(undefined);
 			return instances.filter((each) => each === "b").length;
 		};
+
 		// HAProxy's first rounds after a server change are not exact.
 		expect([18, 19, 20, 21, 22]).toContain(await answersOfB({}));
 		expect(await answersOfB({ cookie })).toBe(80);
@@ -405,10 +431,12 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 		const address = await listening(greeter);
 		await add("db", address, { route: `tcp://:${tcpPort}`, route_allow: office });
 		await add("other-db", address, { route: "tcp://:1" });
+
 		const own = writeCertificate(join(dir.path, "own"), ["vault.example.com"]);
 		const vault = createHttpsServer(own, (_request, response) => response.writeHead(202).end());
 		await add("vault", await listening(vault), { route: "tls://vault.example.com" });
 		await balancer.until("https://vault.example.com/", 202, { ca: own.ca });
+
 		const greeting = async (localAddress: string) =>
 			(await connect({ host, port: tcpPort, localAddress }).toArray()).join("");
 		await eventually("a greeting", async () => (await greeting(office)) === "hello");
@@ -433,6 +461,7 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 		await add("count/down", { Address: host, Port: await freePort(host) }, { route: "http://count.example.com" });
 		await balancer.until("http://count.example.com/fail", 500);
 		await balancer.ask("http://count.example.com/");
+
 		const report = await balancer.report(
 			"http://count.example.com",
 			"count",
@@ -440,6 +469,7 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 			({ Traffic, Ready, Instances }) =>
 				Traffic.Requests === 2 && Ready === 1 && Instances.some((each) => each.Traffic.Requests === 2),
 		);
+
 		expect(report).toMatchObject({ State: "degraded", Total: 2, Traffic: { Errors: 1 } });
 		expect(report.Problems).toEqual([
 			expect.stringMatching(/^down@\S+: the balancer cannot connect to .*nothing listens/),
@@ -448,6 +478,7 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 			Reachable: true,
 			Traffic: { Requests: 2, Errors: 1 },
 		});
+
 		const routes = (...words: string[]) =>
 			outcome(process.execPath, ["dist/disco.js", "routes", ...words], {
 				env: { CONSUL_HTTP_ADDR: agent.httpAddress },
@@ -455,6 +486,7 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 		await eventually("an announcement", async () =>
 			JSON.stringify(await agent.client.consumers.tools()).includes("nothing listens"),
 		);
+
 		const [list, one] = await Promise.all([routes(), routes("shop.example.com/cart")]);
 		expect(list).toMatchObject({
 			exitCode: 2,
@@ -463,6 +495,7 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 		expect(list.stdout).toMatch(/count.example.com +count +1\/2 .* down@\S+: the balancer cannot connect/);
 		expect(one).toMatchObject({ exitCode: 0, stdout: expect.stringContaining("goes to the service shop") });
 		expect(await routes("reserve", "Count.example.com", "shop")).toMatchObject({ exitCode: 0 });
+
 		await balancer.report("http://count.example.com", "count", ({ Total }) => Total === 0);
 		expect(await routes("release", "count.example.com")).toMatchObject({ exitCode: 0 });
 		await balancer.until("http://count.example.com/", "c");

@@ -22,15 +22,18 @@ describe.each(routeHaproxies())("sets of options, %#", (program) => {
 		await balancer.until(url, 503);
 		await set("default", "header_x_a=default", `header_x_b=${"%".repeat(3_900)}`);
 		await set("home", "allow=lan,104.16.0.1", "request_header_x_key=hunter2");
+
 		const { headers, echo } = await balancer.until(url, "shop", as("10.1.2.3"));
 		expect([headers["x-a"], headers["x-b"]?.length, echo?.headers["x-key"]]).toEqual(["own", 3_900, "hunter2"]);
 		await balancer.oldWorkersEnded();
+
 		// The last one is a Cloudflare address, but it is not the peer's address.
 		for (const client of ["10.2.0.1", "203.0.113.9", "104.16.0.1"])
 			expect((await balancer.ask(url, as(client))).status, client).toBe(403);
 		await expect
 			.poll(async () => (await site.routes(url)).stdout, { interval: 500 })
 			.toContain("cloudflare (from set home, label)");
+
 		const { stdout } = await site.routes("options");
 		expect(stdout).toContain("home\n  allow=lan,104.16.0.1\n");
 		expect(stdout + balancer.output()).not.toContain("hunter2");
@@ -55,11 +58,13 @@ describe.each(routeHaproxies())("sets of options, %#", (program) => {
 			},
 			...{ route_2: "http://refused.example.com", route_2_use: "staff", route_2_forward_auth: "shop/fail" },
 		});
+
 		const user = (name: string) => ({ headers: { authorization: `Basic ${btoa(`${name}:secret`)}` } });
 		await balancer.until("http://admin.example.com/", 200, user("ada"));
 		await balancer.until("http://refused.example.com/", 500, user("ada"));
 		for (const name of ["bob", "eve"]) await balancer.until("http://admin.example.com/", 401, user(name));
 		expect((await site.routes("options", "delete", "staff")).exitCode).toBe(0);
+
 		await balancer.until("http://admin.example.com/", 503, user("ada"));
 	});
 

@@ -12,7 +12,10 @@ import {
 	writeCertificate,
 } from "./support.ts";
 
-/** Runs an agent, the application `shop` and a balancer for the tests of a file or group. The balancer trusts `host` as a proxy. */
+/**
+ * Runs an agent, the application `shop` and a balancer for the tests of a file or group. The balancer trusts `host` as
+ * a proxy.
+ */
 export function useSite(...flags: readonly string[]) {
 	const [host, dir] = [newHost(), newDir()];
 	const certificate = writeCertificate(join(dir.path, "certificates"), ["*.example.com"]);
@@ -37,15 +40,18 @@ export function useSite(...flags: readonly string[]) {
 		},
 	};
 	const address = (): string => site.agent.address;
+
 	beforeAll(async () => {
 		site.agent = await startDevAgent(discoWords, host);
 		site.shop = await startApplication(host, "shop");
 		await site.startBalancer();
 	});
+
 	afterAll(async () => {
 		await site.balancer?.stop();
 		await Promise.all([site.agent?.stop(), site.shop?.close()]);
 		dir.remove();
 	});
+
 	return site;
 }

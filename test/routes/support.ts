@@ -71,6 +71,7 @@ export async function startApplication(host: string, instance: string): Promise<
 			response.end(JSON.stringify({ instance, url: request.url, headers: request.headers }));
 		});
 	});
+
 	server.on("upgrade", ({ headers }, socket) => {
 		const accept = hash("sha1", `${headers["sec-websocket-key"]}258EAFA5-E914-47DA-95CA-C5AB0DC85B11`, "base64");
 		socket.write(
@@ -78,6 +79,7 @@ export async function startApplication(host: string, instance: string): Promise<
 		);
 		socket.on("error", () => socket.destroy()).pipe(socket);
 	});
+
 	await once(server.listen(0, host), "listening");
 	return {
 		server,
@@ -246,6 +248,7 @@ export async function send(
 	const text = Buffer.concat(await response.toArray()).toString();
 	const isEcho =
 		response.headers["content-type"] === "application/json" && response.headers["content-encoding"] === undefined;
+
 	return { status: response.statusCode, headers: response.headers, text, echo: isEcho ? JSON.parse(text) : undefined };
 }
 
@@ -257,6 +260,7 @@ export function repeat(ask: (count: number) => Promise<Reply>, connections = 3) 
 	const replies: Reply[] = [];
 	let count = 0;
 	let isStopped = false;
+
 	const loops = Array.from({ length: connections }, async () => {
 		while (!isStopped) {
 			replies.push(
@@ -265,6 +269,7 @@ export function repeat(ask: (count: number) => Promise<Reply>, connections = 3) 
 			await new Promise((resolve) => setTimeout(resolve, 5));
 		}
 	});
+
 	return {
 		replies,
 		async stop() {

@@ -44,6 +44,7 @@ export function randomSetUp(random: Random, number: number, { office, loginUrl }
 	const { pick, happens } = tools(random);
 	const domain = `s${number}.example.com`;
 	const entryPoint = pick("websecure", "https");
+
 	// Without TLS at the entry point, a redirect to a router without TLS leads nowhere in Traefik.
 	const redirects = happens(0.3);
 	const mayBeBare = entryPoint === "websecure" || !redirects;
@@ -87,6 +88,7 @@ export function randomSetUp(random: Random, number: number, { office, loginUrl }
 			`Host(\`a.${domain}\`, \`b.${domain}\`)`,
 			`${host()} && PathRegexp(\`${pick("^/admin", "[.]php$", "^/api/(x|admin)")}\`)`,
 		);
+
 	const scheme = (): Record<string, string> => {
 		const kind = happens(0.8) ? usualScheme : "any";
 		if (kind === "plain") return { entrypoints: "web" };
@@ -100,6 +102,7 @@ export function randomSetUp(random: Random, number: number, { office, loginUrl }
 			...(entryPoint === "websecure" ? byEntryPoint : []),
 		);
 	};
+
 	const router = (): Record<string, string> => {
 		const where = scheme();
 		const protection = pick("office", "nobody", "staff", "login", "both", "office,login", "elsewhere@file");
@@ -115,6 +118,7 @@ export function randomSetUp(random: Random, number: number, { office, loginUrl }
 			...(happens(0.25) && { priority: pick("1", "10", "40", "100", "-1", "0") }),
 		};
 	};
+
 	const containers = Array.from({ length: pick(1, 1, 2, 2, 3) }, (_, container) => {
 		const routers = Array.from({ length: pick(1, 1, 2, 3) }, (_, at) =>
 			Object.entries(router()).map(([key, value]) => [`routers.r${number}-${container}-${at}.${key}`, value] as const),
@@ -122,6 +126,7 @@ export function randomSetUp(random: Random, number: number, { office, loginUrl }
 		const defined = Object.entries(middlewares).map(([key, value]) => [`middlewares.${key}`, value] as const);
 		return Object.fromEntries([...routers.flat(), ...defined].map(([key, value]) => [`traefik.http.${key}`, value]));
 	});
+
 	return { domain, entryPoint, containers };
 }
 
@@ -143,6 +148,7 @@ export function moveToFile(
 		}
 		parent[path.at(-1) ?? ""] = value;
 	};
+
 	const left: Record<string, string> = {};
 	for (const [label, value] of Object.entries(labels)) {
 		const path = label.split(".").slice(2);
@@ -154,6 +160,7 @@ export function moveToFile(
 		set(path, isList ? value.split(",") : path[2] === "tls" ? {} : value);
 		if (path[2] === "rule") set([...path.slice(0, 2), "service"], target?.startsWith("@") ? service + target : service);
 	}
+
 	if (target?.startsWith("http")) set(["services", service], { loadBalancer: { servers: [{ url: target }] } });
 	return left;
 }

@@ -13,7 +13,7 @@ import { expect, onTestFinished, test } from "vitest";
 import type { Client } from "../../client/index.ts";
 import { fakeRandom } from "../../lib/env/testing/index.ts";
 import { parseContainer } from "../../registrator/docker/container.ts";
-import { type TraefikSettings, parseTraefikSettings } from "../../registrator/mapping/labels/index.ts";
+import { parseTraefikSettings, type TraefikSettings } from "../../registrator/mapping/labels/index.ts";
 import { servicesFromContainer } from "../../registrator/mapping/services-from-container.ts";
 import { inspectResponse } from "../../registrator/testing/containers.ts";
 import { plainMapping } from "../../registrator/testing/mapping.ts";
@@ -177,9 +177,11 @@ async function startTraefik(host: string, agent: string, dir: string, http: obje
 	const pem = join(dir, "certificates", "site.pem");
 	const dynamic = join(dir, "dynamic.yaml");
 	writeFileSync(dynamic, JSON.stringify({ tls: { certificates: [{ certFile: pem, keyFile: pem }] }, http }));
+
 	const ports = { web: await freePort(host), websecure: await freePort(host), https: await freePort(host) };
 	const cwd = join(dir, "traefik");
 	mkdirSync(cwd);
+
 	const args = [
 		"--global.checkNewVersion=false",
 		"--global.sendAnonymousUsage=false",
@@ -191,6 +193,7 @@ async function startTraefik(host: string, agent: string, dir: string, http: obje
 		"--providers.consulCatalog.refreshInterval=1h",
 	];
 	const running = background(programPath("traefik"), args, { cwd });
+
 	onTestFinished(() => running.stop("SIGKILL"));
 	return { ...running, ports };
 }
@@ -199,7 +202,12 @@ async function startTraefik(host: string, agent: string, dir: string, http: obje
  * Returns a function that sends a request on a keep-alive connection. It returns the name of the application, or
  * undefined if none responded.
  */
-function createRequester({ host, ca, office, stranger }: Readonly<Record<"host" | "ca" | "office" | "stranger", string>>) {
+function createRequester({
+	host,
+	ca,
+	office,
+	stranger,
+}: Readonly<Record<"host" | "ca" | "office" | "stranger", string>>) {
 	const agents = { http: new HttpAgent({ keepAlive: true }), https: new HttpsAgent({ keepAlive: true, ca }) };
 	for (const agent of Object.values(agents)) onTestFinished(() => agent.destroy());
 	return async (port: number, { scheme, host: name, path, method, isInOffice, headers }: Request) => {

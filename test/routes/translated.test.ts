@@ -77,6 +77,7 @@ describe.each(["haproxy", "nginx"])("translated routes with %s", (kind) => {
 		await addRouter("admin", "Host(`shop.example.com`) && PathPrefix(`/admin`)", { middlewares: "lan" });
 		await addRouter("share", "Host(`shop.example.com`) && (PathPrefix(`/admin/s.1/`) || PathPrefix(`/admin/s.1`))");
 		await addRouter("open", "Host(`shop.example.com`) && PathPrefix(`/admin/open/`)");
+
 		const wanted = {
 			"/admin/open/x": "app",
 			"//admin//%6Fpen/": "app",
@@ -84,8 +85,10 @@ describe.each(["haproxy", "nginx"])("translated routes with %s", (kind) => {
 			"/": "app",
 			"/admin/x": 403,
 		};
+
 		for (const [path, response] of Object.entries(wanted))
 			await balancer.until(`http://shop.example.com${path}`, response);
+
 		for (const path of [
 			"/admin.php",
 			"/%61dmin.php",
@@ -199,12 +202,15 @@ describe.each(["haproxy", "nginx"])("translated routes with %s", (kind) => {
 			path: `htpasswd/path.example.com_${hash("sha1", "/", "hex")}`,
 			rules: "vhost.d/rules.example.com_location",
 		};
+
 		await Promise.all(["free", ...Object.keys(files)].map((name) => addSite(name)));
 		const paths = Object.values(files).map(write);
+
 		for (const [name, file] of Object.entries(files)) {
 			await says(`${name}.example.com`, name, file);
 			await balancer.until(`https://${name}.example.com/`, 503);
 		}
+
 		await balancer.until("https://free.example.com/", "app");
 		for (const path of paths) rmSync(path);
 		for (const name of Object.keys(files)) await balancer.until(`https://${name}.example.com/`, "app");

@@ -24,10 +24,12 @@ export async function privateNetwork() {
 	const holder = background("unshare", ["--net", "sleep", "1800"]);
 	const namespace = `/proc/${holder.child.pid}/ns/net`;
 	await eventually("the namespace", () => readlinkSync(namespace) !== readlinkSync("/proc/self/ns/net"));
+
 	const enter = `--net=${namespace}`;
 	await succeed("nsenter", [enter, "ip", "link", "set", "lo", "up"]);
 	const running: Background[] = [holder];
 	const env = { ...quiet, HOME: dir };
+
 	return {
 		dir,
 		run: (words: readonly string[], more: Record<string, string> = {}) =>
@@ -54,8 +56,10 @@ export async function startVault(network: PrivateNetwork, moreConfig = "") {
 	const socketPath = join(network.dir, "vault.sock");
 	const config = join(network.dir, "vault.hcl");
 	writeFileSync(config, `listener "unix" { address = "${socketPath}" }\n${moreConfig}`);
+
 	const args = ["server", "-dev", "-dev-no-store-token", `-dev-root-token-id=${rootToken}`, `-config=${config}`];
 	const server = network.start([programPath("vault"), ...args]);
+
 	/** Sends a request with the root token, and fails if Vault rejects it. A request with a body is a write. */
 	const call = async (path: string, body?: object, headers: Record<string, string> = {}) => {
 		const outgoing = request({
@@ -69,8 +73,10 @@ export async function startVault(network: PrivateNetwork, moreConfig = "") {
 		if (incoming.statusCode >= 300) throw new Error(`${path}: ${incoming.statusCode} ${response}`);
 		return JSON.parse(response || "{}");
 	};
+
 	await whileRunning([server], "Vault", () => server.output().includes("Root Token") && call("secret/config"), 90_000);
 	const traffic = { requests: [] as string[], refuses: (_path: string): boolean => false };
+
 	const proxy = createServer((incoming, response) => {
 		const { url: path = "", method, headers } = incoming;
 		traffic.requests.push(path);
@@ -82,6 +88,7 @@ export async function startVault(network: PrivateNetwork, moreConfig = "") {
 			incoming.pipe(outgoing.on("error", () => response.destroy()));
 		}
 	});
+
 	await once(proxy.listen(0, "127.0.0.1"), "listening");
 	proxy.unref();
 	return {
@@ -114,9 +121,11 @@ export async function startNomad(network: PrivateNetwork) {
 		consul { auto_advertise = false, server_auto_join = false, client_auto_join = false }
 		server { enabled = true, bootstrap_expect = 1 }`,
 	);
+
 	// That user may have no access to the tools directory, so root opens the program.
 	const script = `exec setpriv --reuid=65534 --regid=65534 --clear-groups /proc/self/fd/9 agent -config "$1" 9<"$0"`;
 	const server = network.start(["sh", "-c", script, programPath("nomad"), config], { TMPDIR: data });
+
 	return (path: string, body: object) => {
 		const words = ["curl", "-fsX", "PUT", "-d", JSON.stringify(body), `127.0.0.1:4646/v1/${path}`];
 		// A new server rejects writes until it has created its keys.

@@ -72,6 +72,7 @@ it("keeps leases across a reload, shows their end, and revokes them at the exit 
 		"in",
 		'{{ (secret "secret/reload").Data.data.v }} {{ (secret "pki/issue/leased" "common_name=a.test").LeaseID }}',
 	);
+
 	const port = await freePort("127.0.0.1");
 	const template = ["-template", `${path("in")}:${path("out")}`];
 	const program = daemon(...access, "-vault-revoke-on-exit", "-http", String(port), ...template);
@@ -79,9 +80,11 @@ it("keeps leases across a reload, shows their end, and revokes them at the exit 
 	await vault.call("secret/data/reload", { data: { v: "two" } });
 	program.child.kill("SIGHUP");
 	await shows("out", `two ${lease}`);
+
 	expect(await page(port, "metrics")).toMatch(/disco_template_secret_expiry_seconds\{.*kind="lease".*\} \d/);
 	await vault.call("sys/leases/lookup", { lease_id: lease });
 	await program.stop("SIGINT");
+
 	const dryLease = /pki\/issue\S+/.exec((await run(...access, "-once", "-dry", ...template)).stdout)?.[0];
 	for (const lease_id of [lease, dryLease])
 		await expect(vault.call("sys/leases/lookup", { lease_id })).rejects.toThrow("invalid lease");
@@ -104,6 +107,7 @@ it("logs in with auto_auth, and keeps its child while Vault is sealed", async ()
 		secret { path = "secret/sealed", no_prefix = true }
 		secret { path = "secret/absent", optional = true }`,
 	);
+
 	const program = envDaemon("-config", path("c.hcl"), "sh", "-c", `echo $v >> ${path("starts")}; exec sleep 600`);
 	await whileRunning([program], "the child", () => content("starts") === "one\n");
 	vault.traffic.requests.length = 0;
@@ -112,6 +116,7 @@ it("logs in with auto_auth, and keeps its child while Vault is sealed", async ()
 	await eventually("retries", () => count("data/sealed") > 2);
 	vault.traffic.refuses = () => false;
 	await shows("starts", "one\ntwo\n");
+
 	expect(program.output().match(/\[(?:WARN|ERROR)\].*/g)).toEqual([expect.stringContaining("Vault is sealed")]);
 	expect([existsSync(path("id")), content("token")]).toEqual([false, expect.stringMatching(/^hvs\./)]);
 });
@@ -126,9 +131,11 @@ it("restarts without the lock of a rolling restart when the child's secret is ab
 		signal: new AbortController().signal,
 		tell() {},
 	});
+
 	onTestFinished(() => held?.release());
 	await vault.call("sys/mounts/short", { type: "consul" });
 	await vault.call("short/config/access", { address: "127.0.0.1:8500", token: "unused" });
+
 	const issuing = network.start([
 		...discoWords,
 		"agent",
@@ -136,6 +143,7 @@ it("restarts without the lock of a rolling restart when the child's secret is ab
 		"-hcl",
 		'acl { enabled = true, tokens { initial_management = "unused" } }',
 	]);
+
 	await vault.call("short/roles/app", { service_identities: ["app"], ttl: "3s", max_ttl: "3s" });
 	await whileRunning([issuing], "the agent that issues tokens", () => vault.call("short/creds/app"));
 	const lock = ["-consul-addr", agent.address, "-restart-lock", "restart"];
@@ -149,6 +157,7 @@ it("restarts without the lock of a rolling restart when the child's secret is ab
 		"-c",
 		`echo $token >> ${path("starts")}; exec sleep 600`,
 	);
+
 	await whileRunning([program], "a second secret", () => new Set(content("starts")?.trim().split("\n")).size > 1);
 	await whileRunning([program], "the reason", () => program.output().includes("restarting without the lock"));
 	await issuing.stop("SIGKILL");
@@ -158,6 +167,7 @@ it("lets no secret leave by another way than its file and its child", async () =
 	const marker = "Marker-9f2c7e51";
 	await vault.call("secret/data/marked", { data: { deep: { word: `${marker}-old` }, word: `${marker}-old` } });
 	await agent.client.kv.put("marked/color", "blue");
+
 	const word = '(secret "secret/marked").Data.data.deep.word';
 	file(
 		"good.in",
@@ -169,9 +179,11 @@ it("lets no secret leave by another way than its file and its child", async () =
 		`{{ secret "pki/issue/web" "common_name=a.test" (print "format=" ${word}) (print "ttl2=" ${word}) }}`,
 	);
 	file("log.hbs", '{{#secret "secret/marked"}}{{log Data.data.word}}{{/secret}}');
+
 	// This program replaces the system's `logger` and saves its input.
 	file("logger", `#!/bin/sh\nexec cat >> ${path("syslog")}\n`);
 	chmodSync(path("logger"), 0o755);
+
 	const env = { PATH: `${path("")}:${process.env["PATH"]}` };
 	const shared = [
 		...access,
@@ -202,6 +214,7 @@ it("lets no secret leave by another way than its file and its child", async () =
 		background(process.execPath, ["dist/disco-template.js", ...shared, ...templateArgs], { env }),
 		background(process.execPath, [envProgram, ...shared, ...envArgs], { env }),
 	];
+
 	onTestFinished(async () => void (await Promise.all(programs.map((one) => one.stop("SIGKILL")))));
 	await whileRunning(
 		programs,
@@ -214,10 +227,12 @@ it("lets no secret leave by another way than its file and its child", async () =
 		"the second secret",
 		() => content("good")?.includes("-new") && content("env")?.includes("-new"),
 	);
+
 	const tools = await eventually("the announcement of the change", async () => {
 		const announced = JSON.stringify(await agent.client.consumers.tools());
 		return announced.includes('"Cause":"vault.read') && announced;
 	});
+
 	const shares = (await agent.client.kv.list("consul-template/")).value.map(kvBytes).filter(({ length }) => length > 0);
 	file("planned", `blue ${marker}-old`);
 	const planned = ["-consul-addr", agent.address, "-template", `${path("good.in")}:${path("planned")}`];
@@ -235,6 +250,7 @@ it("lets no secret leave by another way than its file and its child", async () =
 		plan: plan.stdout + plan.stderr,
 		record: (await run("record", ...access, ...planned)).stdout,
 	};
+
 	for (const [name, text] of Object.entries(outputs)) {
 		expect(text, name).toMatch(/\w/);
 		expect(text, name).not.toMatch(new RegExp(`${marker}|${rootToken}|PRIVATE KEY`));
@@ -259,6 +275,7 @@ it("starts from the cache without Vault only if the secrets were to be cached", 
 			"printenv",
 			"secret_cached_v",
 		]);
+
 	await Promise.all([start(), start("-cache-secrets")]);
 	vault.traffic.refuses = () => true;
 	expect(await Promise.all([start(), start("-cache-secrets")])).toMatchObject([
@@ -304,6 +321,7 @@ if (process.env["DISCO_LONG"] !== undefined) {
 				"-secret=secret/login",
 			];
 			const { exitCode, stdout, stderr } = await own.run([process.execPath, envProgram, ...args, "printenv", "v"]);
+
 			return exitCode === 0 ? stdout.trim() : `failed: ${stderr}`;
 		}
 
@@ -318,15 +336,18 @@ if (process.env["DISCO_LONG"] !== undefined) {
 				bound_subject: "app",
 				token_policies,
 			});
+
 			const nowSeconds = Math.floor(Date.now() / 1000);
 			const jwtFile = (sub: string) => {
 				const parts = [{ alg: "RS256" }, { sub, iat: nowSeconds, exp: nowSeconds + 600 }];
 				const signed = parts.map((part) => Buffer.from(JSON.stringify(part)).toString("base64url")).join(".");
 				return saved("jwt", `${signed}.${sign("sha256", Buffer.from(signed), privateKey).toString("base64url")}\n`);
 			};
+
 			expect(await logIn("jwt", { role: "app", path: jwtFile("other") })).toMatch(
 				/^failed.*auth\/jwt\/login with role "app".*subject/s,
 			);
+
 			const jwtPath = jwtFile("app");
 			expect([await logIn("jwt", { role: "app", path: jwtPath }), existsSync(jwtPath)]).toEqual(["read", false]);
 		});
@@ -337,6 +358,7 @@ if (process.env["DISCO_LONG"] !== undefined) {
 				allowed_common_names: ["app"],
 				token_policies,
 			});
+
 			const withName = (name: string) => {
 				const { cert, key } = ca.issue([name]);
 				return logIn("cert", {
@@ -345,6 +367,7 @@ if (process.env["DISCO_LONG"] !== undefined) {
 					client_key: saved("client.key", key),
 				});
 			};
+
 			expect(await withName("app")).toBe("read");
 			expect(await withName("other")).toMatch(/^failed.*auth\/cert\/login/s);
 		});

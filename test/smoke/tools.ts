@@ -4,7 +4,9 @@ import { afterAll, it, onTestFinished } from "vitest";
 import { temporaryDir } from "../agent/support.ts";
 import { background, succeed, whileRunning } from "../support/programs.ts";
 
-/** Declares tests in which the three built tools work with an agent. Returns a function that runs `disco` against it. */
+/**
+ * Declares tests in which the three built tools work with an agent. Returns a function that runs `disco` against it.
+ */
 export function testTools(agent: () => { readonly host: string; readonly port: number }) {
 	const dir = temporaryDir();
 	afterAll(() => rmSync(dir, { recursive: true }));
@@ -24,6 +26,7 @@ export function testTools(agent: () => { readonly host: string; readonly port: n
 		const [services, rendered] = [join(dir, "services"), join(dir, "servers.cfg")];
 		mkdirSync(services);
 		writeFileSync(join(dir, "servers.ctmpl"), '{{ range service "api" }}{{ .Address }}:{{ .Port }}{{ end }}');
+
 		const tools = [
 			start("disco-registrator", "-ip", host, "-source", `dir=${services}`, `consul://${host}:${port}`),
 			start("disco-template", "-template", "servers.ctmpl:servers.cfg"),
@@ -34,6 +37,7 @@ export function testTools(agent: () => { readonly host: string; readonly port: n
 				`a file with "${text}"`,
 				() => existsSync(rendered) && readFileSync(rendered, "utf8") === text,
 			);
+
 		await shows("");
 		writeFileSync(join(services, "api.json"), JSON.stringify({ image: "api", network_mode: "host", expose: [9001] }));
 		await shows(`${host}:9001`);

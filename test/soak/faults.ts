@@ -40,6 +40,7 @@ export async function injectFault(world: World, engine: Engine, fault: Fault): P
 			world.agent(fault.target).program.signal("SIGHUP");
 			return;
 	}
+
 	await pause(fault.forMs);
 	await networks.heal();
 }

@@ -27,6 +27,7 @@ const hourMs = 3_600_000;
 export function estimateGrowth(samples: readonly Sample[], settlingMs: number): Growth | undefined {
 	const lives = new Map<number, Sample[]>();
 	const begins = new Map<number, number>();
+
 	for (const sample of samples) {
 		const beganMs = begins.get(sample.life) ?? sample.atMs;
 		begins.set(sample.life, beganMs);
@@ -35,6 +36,7 @@ export function estimateGrowth(samples: readonly Sample[], settlingMs: number): 
 		if (life === undefined) lives.set(sample.life, [sample]);
 		else life.push(sample);
 	}
+
 	let [covariance, variance, observedMs] = [0, 0, 0];
 	for (const life of lives.values()) {
 		const [meanMs, mean] = [average(life.map(({ atMs }) => atMs)), average(life.map(({ value }) => value))];
@@ -44,9 +46,11 @@ export function estimateGrowth(samples: readonly Sample[], settlingMs: number): 
 		}
 		observedMs = Math.max(observedMs, (life.at(-1)?.atMs ?? 0) - (life[0]?.atMs ?? 0));
 	}
+
 	const kept = [...lives.values()].flat();
 	const [first, last] = [kept[0], kept.at(-1)];
 	if (first === undefined || last === undefined || variance === 0) return undefined;
+
 	return { perHour: (covariance / variance) * hourMs, observedMs, first: first.value, last: last.value };
 }
 

@@ -39,6 +39,7 @@ export function startLoads(world: World, engine: Engine, seed: number, load: num
 			DOCKER_HOST: engine.address,
 		},
 	);
+
 	registrator.start();
 	const files = new Files(world, c1, "slots/c1/", "api");
 	const all = [
@@ -53,6 +54,7 @@ export function startLoads(world: World, engine: Engine, seed: number, load: num
 		new Waiters(agents, Math.ceil(waiters.countPerAgent * load), waiters.waitMs),
 		files,
 	];
+
 	return { all, programs: [registrator, ...files.programs] };
 }
 

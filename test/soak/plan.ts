@@ -47,6 +47,7 @@ export function* faults(random: Random): Generator<Fault, never, undefined> {
 		() => ({ kind: "disturb docker", forMs: between(random, 1_000, 10_000) }),
 		() => ({ kind: "reload", target: one(all), forMs: 0 }),
 	];
+
 	for (;;) {
 		const left = [...makers];
 		while (left.length > 0) yield (left.splice(between(random, 0, left.length - 1), 1)[0] as () => Fault)();

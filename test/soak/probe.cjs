@@ -1,5 +1,6 @@
-// Loaded into every program of the soak (NODE_OPTIONS=--require). It collects garbage and reports the program's memory and open
-// resources to each connection on the socket SOAK_PROBE, or writes a heap snapshot into the file that the connection names.
+// Loaded into every program of the soak (NODE_OPTIONS=--require). It collects garbage and reports the program's memory
+// and open resources to each connection on the socket SOAK_PROBE, or writes a heap snapshot into the file that the
+// connection names.
 const { isMainThread } = require("node:worker_threads");
 const path = process.env.SOAK_PROBE;
 if (isMainThread && path !== undefined) {

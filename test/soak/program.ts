@@ -69,10 +69,12 @@ export class SoakProgram {
 			stdio: ["ignore", "pipe", "pipe"],
 			env: { ...process.env, ...environment, NODE_OPTIONS: `--require=${probe}`, SOAK_PROBE: this.#probeSocket },
 		});
+
 		for (const stream of [child.stdout, child.stderr]) stream.pipe(log, { end: false });
 		this.life++;
 		this.#child = child;
 		this.#expected = false;
+
 		this.#ended = new Promise((done) => {
 			child.on("close", (code, signal) => {
 				log.end();

@@ -54,8 +54,10 @@ export class Samples {
 		const line = (name: string, cells: readonly string[]) =>
 			say(`${name.padEnd(18)}${cells.map((cell) => cell.padStart(22)).join("")}`);
 		line("growth an hour", names);
+
 		const tooFast: string[] = [];
 		let measuredCount = 0;
+
 		for (const [program, series] of this.#series) {
 			const cells = names.map((measure) => {
 				const growth = estimateGrowth(series.get(measure) ?? [], settlingMs);
@@ -68,6 +70,7 @@ export class Samples {
 			line(program, cells);
 			if (cells.some((cell) => cell !== "-")) measuredCount++;
 		}
+
 		return { tooFast, measuredCount };
 	}
 

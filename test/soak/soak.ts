@@ -50,6 +50,7 @@ export async function soak(options: SoakOptions): Promise<SoakResult> {
 	let loads: Loads = { all: [], programs: [] };
 	let samples: Samples | undefined;
 	let measuredCount = 0;
+
 	try {
 		await startAgents(world, seed, note);
 		loads = startLoads(world, engine, seed, options.load);
@@ -81,6 +82,7 @@ export async function soak(options: SoakOptions): Promise<SoakResult> {
 		await engine.close();
 		await world.close();
 	}
+
 	const programCount = world.agents.length + loads.programs.length;
 	return { violations, checkCount: loads.all.length + measuredCount, skippedCount: programCount - measuredCount };
 }

@@ -173,6 +173,7 @@ export class World {
 			client,
 			build: this.build("disco.js"),
 		};
+
 		return made;
 	}
 }

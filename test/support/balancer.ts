@@ -41,8 +41,10 @@ function startUpstream(host: string): Promise<Server> {
 			response.end(JSON.stringify({ instance: String((server.address() as AddressInfo).port) }));
 			return;
 		}
+
 		response.writeHead(200, { "content-length": bytes, "x-instance": String((server.address() as AddressInfo).port) });
 		let left = bytes;
+
 		const timer = setInterval(() => {
 			const piece = Math.min(1000, left);
 			left -= piece;
@@ -51,6 +53,7 @@ function startUpstream(host: string): Promise<Server> {
 			clearInterval(timer);
 			response.end();
 		}, 10);
+
 		response.on("close", () => clearInterval(timer));
 	});
 	// HAProxy reuses connections. If we closed one just as it was reused, the test itself would cause the error.
@@ -157,6 +160,7 @@ export function createBalancer(
 		if (response === "") throw new Error("HAProxy closed the connection without an answer");
 		const [, header = "", ...lines] = response.split("\n");
 		const columns = header.slice(2).split(" ");
+
 		return lines
 			.filter((line) => line !== "")
 			.map((line) => {
@@ -209,6 +213,7 @@ ${servers}
 			const workers = childrenOf(master);
 			writeFileSync(pidFile, "");
 			running.child.kill("SIGKILL");
+
 			for (const worker of workers) {
 				try {
 					process.kill(worker, "SIGKILL");
@@ -216,6 +221,7 @@ ${servers}
 					// The worker has exited together with its master.
 				}
 			}
+
 			await running.exited;
 			running = undefined;
 		},

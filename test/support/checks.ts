@@ -25,6 +25,7 @@ export async function expectChecks(
 	);
 	const sums = { passed: 0, failed: 0, skipped: 0 };
 	const output = outcomes.map(({ stdout, stderr }) => `${stdout}${stderr}`.slice(-10_000)).join("\n");
+
 	for (const { stdout, exitCode } of outcomes) {
 		const counts = /^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?\n$(?!\n|.)/m.exec(stdout);
 		expect({ exitCode, hasCounts: counts !== null }, output).toEqual({ exitCode: 0, hasCounts: true });
@@ -32,5 +33,6 @@ export async function expectChecks(
 		sums.failed += Number(counts?.[2]);
 		sums.skipped += Number(counts?.[3] ?? 0);
 	}
+
 	expect(sums, output).toEqual({ failed: 0, skipped: 0, ...expected });
 }

@@ -28,6 +28,7 @@ export async function startDevAgent(
 	const client = createClient({ address: `${host}:8500` });
 	await whileRunning([agent], "a leader", async () => (await client.status.leader()) !== "");
 	if (program !== process.execPath) await whileRunning([agent], "the leader's first writes", () => isSetUp(client));
+
 	return {
 		address: `${host}:8500`,
 		client,

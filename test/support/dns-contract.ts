@@ -1,5 +1,5 @@
 import { deepStrictEqual, ok } from "node:assert/strict";
-import { splitIntoBatches, type HostProvider } from "../../template/balancer/dns/host-records.ts";
+import { type HostProvider, splitIntoBatches } from "../../template/balancer/dns/host-records.ts";
 import type { DnsProvider } from "../../template/balancer/dns/provider.ts";
 import type { Need } from "../../template/balancer/records/names.ts";
 import { planHost } from "../../template/balancer/records/plan.ts";
@@ -18,8 +18,10 @@ export async function checkProvider(provider: DnsProvider): Promise<void> {
 		zones.map((each) => each?.name),
 		["example.org", "example.org", "lab.example.org", undefined],
 	);
+
 	const [zone] = zones;
 	ok(zone !== undefined && zone.servers.length > 0);
+
 	for (const [name, type, first, second] of samples) {
 		const values = async (): Promise<readonly string[]> => (await provider.list(zone, name, type)).toSorted();
 		deepStrictEqual(await values(), []);
@@ -57,6 +59,7 @@ export async function checkHosts(provider: DnsProvider & HostProvider): Promise<
 	const zone = await provider.findZone("example.org");
 	ok(zone !== undefined);
 	await provider.add(zone, { name: "moved.example.org", type: "CNAME", value: "example.net" });
+
 	const names = ["example.org", "*.many.example.org", "moved.example.org"];
 	for (const addresses of [threeMachines, threeMachines.slice(2, 3), []]) {
 		const read = await setHosts(provider, names, addresses, addresses.length > 0 ? "own" : "gone");

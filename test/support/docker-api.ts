@@ -29,6 +29,7 @@ export async function startDockerApi(socket: string): Promise<DockerApi> {
 	const listeners = new Set<ServerResponse>();
 	const json = (response: ServerResponse, status: number, body: unknown) =>
 		response.writeHead(status, { "content-type": "application/json" }).end(JSON.stringify(body));
+
 	const server = createServer((request, response) => {
 		const path = (request.url ?? "").split("?")[0] ?? "";
 		const id = /^\/containers\/(\w+)\/json$/.exec(path)?.[1];
@@ -48,6 +49,7 @@ export async function startDockerApi(socket: string): Promise<DockerApi> {
 			json(response, container === undefined ? 404 : 200, container?.inspect ?? { message: "no such container" });
 		} else json(response, 404, { message: "not simulated" });
 	});
+
 	await new Promise<void>((resolve) => server.listen(socket, resolve));
 	const tell = (action: string, name: string, id: string) => {
 		const nanoseconds = process.hrtime.bigint() - hrtimeAtStart + BigInt(startedAtMs) * 1_000_000n;
@@ -57,6 +59,7 @@ export async function startDockerApi(socket: string): Promise<DockerApi> {
 		const line = JSON.stringify(event).replace(/\}$/, `,"timeNano":${nanoseconds}}\n`);
 		for (const listener of listeners) listener.write(line);
 	};
+
 	return {
 		address: `unix://${socket}`,
 		start(name, hostPort) {
@@ -91,6 +94,7 @@ function simulated(name: string, hostPort: number): Simulated {
 	const address = "172.17.0.2";
 	const draft = { name, published: { "80/tcp": [`0.0.0.0:${hostPort}`] }, environment: { SERVICE_NAME: "api" } };
 	const response = inspectResponse(draft) as { readonly HostConfig: object; readonly State: object };
+
 	return {
 		id,
 		inspect: {

@@ -56,10 +56,12 @@ export async function startEtcd({
 		Array.from({ length: count }, async () => ({ client: await freePort(host), peer: await freePort(host) })),
 	);
 	const peers = ports.map(({ peer }, at) => `m${at}=http://${host}:${peer}`).join(",");
+
 	const members = ports.map(({ client, peer }, at): EtcdMember => {
 		let running: Background | undefined;
 		const url = `${secure ? "https" : "http"}://${host}:${client}`;
 		const data = join(dir, `m${at}`);
+
 		return {
 			host,
 			port: client,
@@ -83,6 +85,7 @@ export async function startEtcd({
 			output: () => running?.output() ?? "",
 		};
 	});
+
 	const cluster: EtcdCluster = {
 		members,
 		url: `etcd://${members.map(({ port }) => `${host}:${port}`).join(",")}`,
@@ -102,6 +105,7 @@ export async function startEtcd({
 			rmSync(dir, { recursive: true, force: true });
 		},
 	};
+
 	await Promise.all(members.map((member) => member.start()));
 	try {
 		// The gateway client does not have the tests' TLS files, so use a secure member's log to tell whether it is ready.
@@ -114,5 +118,6 @@ export async function startEtcd({
 		await cluster.stop();
 		throw new Error(members.map((member) => member.output()).join("\n"), { cause: error });
 	}
+
 	return cluster;
 }

@@ -12,8 +12,10 @@ export function createGate(address: string): Gate {
 	const [host = "", targetPort = ""] = address.split(":");
 	const sockets = new Set<Socket>();
 	let server: Server | undefined;
+
 	// Use a port below both the `freePort` range and the ephemeral range.
 	const port = 10_000 + (process.pid % 10_000);
+
 	return {
 		address: `${host}:${port}`,
 		async up() {

@@ -19,6 +19,7 @@ export async function startGitea(host: string, dir: string): Promise<Gitea> {
 	const port = await freePort(host);
 	const url = `http://${host}:${port}`;
 	mkdirSync(dir, { recursive: true });
+
 	const settings = {
 		server: { HTTP_ADDR: host, HTTP_PORT: port, ROOT_URL: url, DISABLE_SSH: true, OFFLINE_MODE: true },
 		database: { DB_TYPE: "sqlite3", PATH: join(dir, "gitea.db") },
@@ -34,9 +35,11 @@ export async function startGitea(host: string, dir: string): Promise<Gitea> {
 				.map(([key, value]) => `${key} = ${value}\n`)
 				.join("")}`,
 	);
+
 	writeFileSync(join(dir, "app.ini"), `I_AM_BEING_UNSAFE_RUNNING_AS_ROOT = true\n${sections.join("")}`);
 	const words = ["--work-path", dir, "--config", join(dir, "app.ini")];
 	const running = background(programPath("gitea"), [...words, "web"]);
+
 	try {
 		await whileRunning([running], "Gitea", async () => (await fetch(`${url}/api/healthz`)).ok);
 		const { name, password, email } = giteaUser;
@@ -46,6 +49,7 @@ export async function startGitea(host: string, dir: string): Promise<Gitea> {
 		await running.stop();
 		throw error;
 	}
+
 	return {
 		...running,
 		Address: host,

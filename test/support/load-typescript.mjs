@@ -1,4 +1,5 @@
-// Lets Node import TypeScript (`node --import`). It only removes the types, whereas tsx also adds a call to every function that is created.
+// Lets Node import TypeScript (`node --import`). It only removes the types, whereas tsx also adds a call to every
+// function that is created.
 import { readFileSync } from "node:fs";
 import { register } from "node:module";
 import { fileURLToPath } from "node:url";
@@ -23,5 +24,6 @@ export async function load(url, context, next) {
 		jsxImportSource: "preact",
 		tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true } },
 	});
+
 	return { format: "module", source: code, shortCircuit: true };
 }

@@ -68,20 +68,24 @@ export function startLoad({ address, host, requestsPerSecond, keptConnections = 
 		const agent = total.sent++ % 2 === 0 ? kept : false;
 		const kind = agent === false ? "new" : "kept";
 		const sentMs = performance.now();
+
 		const exchange = new Promise<void>((resolve) => {
 			const over = (reason?: string) => {
 				total.latencyMsMax = Math.max(total.latencyMsMax, performance.now() - sentMs);
 				if (reason !== undefined) fail(`${kind} connection: ${reason}`);
 				resolve();
 			};
+
 			const request = get(`http://${address}/load`, { agent, headers: { host }, timeout: patienceMs }, (response) => {
 				let text = "";
 				response.setEncoding("utf8").on("data", (chunk: string) => {
 					text += chunk;
 				});
+
 				response.on("error", (error: NodeJS.ErrnoException) =>
 					over(`answer broken off: ${error.code ?? error.message}`),
 				);
+
 				response.on("end", () => {
 					if (response.statusCode !== 200) over(`status ${response.statusCode}`);
 					else {
@@ -90,9 +94,11 @@ export function startLoad({ address, host, requestsPerSecond, keptConnections = 
 					}
 				});
 			});
+
 			request.on("timeout", () => request.destroy(new Error("no answer")));
 			request.on("error", (error: NodeJS.ErrnoException) => over(error.code ?? error.message));
 		});
+
 		open.add(exchange);
 		void exchange.then(() => open.delete(exchange));
 	};

@@ -45,6 +45,7 @@ export function startKnot(
 				`  - domain: ${name}\n    storage: ${dir}\n    acl: [write, read]${peer && at === 0 ? `\n    ${peer.role}: peer` : ""}`,
 		),
 	];
+
 	writeFileSync(join(dir, "knot.conf"), `${lines.join("\n")}\n`);
 	return ready(background(programPath("knotd"), ["-c", join(dir, "knot.conf")]), options);
 }
@@ -88,16 +89,19 @@ function writeZones({ dir: parent, zones }: NameServerOptions): string {
 async function ready(program: Background, { host, port, zones }: NameServerOptions): Promise<TestNameServer> {
 	const resolver = new Resolver({ timeout: 2_000, tries: 2 });
 	resolver.setServers([`${host}:${port}`]);
+
 	await whileRunning([program], "the zones", () =>
 		Promise.all(Object.keys(zones).map((name) => resolver.resolveSoa(name))),
 	).catch(async (error: unknown) => {
 		await program.stop();
 		throw error;
 	});
+
 	const key = {
 		RFC2136_TSIG_KEY: "hmac-sha256",
 		RFC2136_TSIG_ALGORITHM: "hmac-sha256.",
 		RFC2136_TSIG_SECRET: zoneSecret,
 	};
+
 	return { ...program, resolver, env: { RFC2136_NAMESERVER: `${host}:${port}`, ...key } };
 }

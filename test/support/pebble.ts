@@ -57,6 +57,7 @@ export async function startPebble({
 		writeFileSync(join(dir, name), content, { mode });
 		return join(dir, name);
 	};
+
 	const validity = { days: 2, nowMs: Date.now() };
 	const ca = createCa({ commonName: "Authority of Pebble's listener" }, validity);
 	const { publicKey, privateKey } = createKeyPair();
@@ -77,6 +78,7 @@ export async function startPebble({
 	};
 	const dnsServer = nameServer ?? `${host}:8053`;
 	const management = `${host}:8055`;
+
 	// By default it listens on all addresses, and resolves every name.
 	const unused = ["http01", "https01", "tlsalpn01", "defaultIPv4", "defaultIPv6"].map((name) => `-${name}=`);
 	const dns = background(programPath("pebble-challtestsrv"), [
@@ -94,10 +96,12 @@ export async function startPebble({
 	);
 	const programs = [dns, acme];
 	const stop = async () => void (await Promise.all(programs.map((each) => each.stop("SIGKILL"))));
+
 	const manage = async (path: string, body: object) => {
 		const response = await fetch(`http://${management}/${path}`, { method: "POST", body: JSON.stringify(body) });
 		if (!response.ok) throw new Error(`${path}: ${response.status} ${await response.text()}`);
 	};
+
 	const root = await whileRunning(programs, "Pebble's root", async () => {
 		await manage("clear-a", { host: "unknown.invalid." });
 		const [response] = await once(
@@ -109,6 +113,7 @@ export async function startPebble({
 		await stop();
 		throw error;
 	});
+
 	const directory = `https://${pebble.listenAddress}/dir`;
 	const caFile = file("pebble-ca.pem", ca.certificate);
 	const script = [
@@ -117,6 +122,7 @@ export async function startPebble({
 		`exec curl -fsS --noproxy '*' -d "{\\"host\\":\\"$2\\",\\"value\\":\\"$3\\"}" "http://${management}/$action-txt"`,
 	];
 	const count = (text: string) => acme.output().split(text).length - 1;
+
 	return {
 		programs,
 		directory,

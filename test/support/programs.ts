@@ -125,15 +125,19 @@ export function background(
 		...(options.cwd === undefined ? {} : { cwd: options.cwd }),
 	});
 	let text = "";
+
 	const keep = (chunk: Buffer) => {
 		text += chunk.toString();
 	};
+
 	child.stdout?.on("data", keep);
 	child.stderr?.on("data", keep);
+
 	const exited = new Promise<{ code: number | null; signal: NodeJS.Signals | null }>((resolve, reject) => {
 		child.once("error", reject);
 		child.once("close", (code, signal) => resolve({ code, signal }));
 	});
+
 	return {
 		child,
 		output: () => text,

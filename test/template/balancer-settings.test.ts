@@ -34,12 +34,14 @@ async function startUpstream(host: string): Promise<Server> {
 				response.setHeader("connection", "close").end(JSON.stringify(incoming.headers));
 		});
 	});
+
 	server.on("upgrade", (_, socket) => {
 		socket.write(
 			`HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Accept: ${handshake.accept}\r\n\r\n`,
 		);
 		socket.on("error", () => socket.destroy()).pipe(socket);
 	});
+
 	await once(server.listen(9001, host), "listening");
 	return server;
 }
@@ -69,12 +71,14 @@ async function renderExample(example: string, host: string): Promise<string> {
 			.replace("127.0.0.1:8080", `${host}:8080`);
 		return `pid ${path("pid")}; error_log stderr; events { }\nhttp {\naccess_log off;\n${text}}`;
 	}
+
 	const places = [`-data-dir=${path("data")}`, `-destination=${path("out")}`, `-bind=${host}`, "-http-port=8080"];
 	const words = [
 		...(example === "-names-only" ? ["balancer", example, ...places] : ["-template", `${source}:${path("out")}`]),
 		...["-once", "-no-commands", "-consul-addr", agent.address],
 	];
 	const env = { HOST: host, HAPROXY_BIND: `${host}:8080`, NGINX_LISTEN: `${host}:8080`, NGINX_PID: path("pid") };
+
 	await succeed(process.execPath, ["dist/disco-template.js", ...words], { env });
 	return content("out") ?? "";
 }
@@ -92,14 +96,17 @@ async function startBalancer(example: string, text: string, host: string): Promi
 			? text.replace("\nhttp {", `\nhttp { ${dirs.join(" ")}`).replace(/(server [\d.:]+);/g, "$1 max_fails=0;")
 			: text,
 	);
+
 	const balancer = isNginx
 		? background("nginx", ["-g", "daemon off;", "-c", path("running")])
 		: background("haproxy", ["-db", "-f", path("running")]);
 	onTestFinished(() => balancer.stop());
+
 	await eventually("the load balancer", async () => {
 		if (balancer.child.exitCode !== null) throw new Error(balancer.output());
 		return (await ask(host, "GET", "/")).status === 200;
 	});
+
 	return balancer;
 }
 

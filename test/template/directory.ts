@@ -13,13 +13,16 @@ const program = "dist/disco-template.js";
 export function useDir() {
 	let dir = "";
 	const running: Background[] = [];
+
 	beforeEach(() => {
 		dir = mkdtempSync(join(tmpdir(), "disco-template-e2e-"));
 	});
+
 	afterEach(async () => {
 		await Promise.all(running.splice(0).map((one) => one.stop("SIGKILL")));
 		rmSync(dir, { recursive: true, force: true });
 	});
+
 	const path = (name: string) => join(dir, name);
 	const content = (name: string) => (existsSync(path(name)) ? readFileSync(path(name), "utf8") : undefined);
 	return {

@@ -50,12 +50,14 @@ describe("keys of etcd", () => {
 		await put("/app/b/deep", "2");
 		await put("app/a", "é");
 		await put("application", "another");
+
 		const { stdout, stderr } = await once(
 			`{{ key "app/name" }} {{ key "/app/a" }} {{ keyOrDefault "app/none" "none" }} {{ keyExists "app/a" }}
 {{ range ls "app" }}{{ .Key }}={{ .Value }};{{ end }}
 {{ range tree "app" }}{{ .Key }}={{ .Value }};{{ end }}
 {{ range ls "app/" }}{{ .Key }}@{{ .Path }};{{ end }}`,
 		);
+
 		expect(stderr).toBe("");
 		expect(stdout.split("\n").slice(1)).toEqual([
 			"shop é none true",
@@ -80,9 +82,11 @@ describe("keys of etcd", () => {
 		await shows("out", "a=2;b=3;!");
 		await remove("/hosts/a");
 		await shows("out", "b=3;!");
+
 		// Attach the lease only after the key has reached the file, because the lease could otherwise expire first.
 		await put("/hosts/c", "4");
 		await shows("out", "b=3;c=4;!");
+
 		const lease = "7587";
 		await etcd("lease/grant", { ID: lease, TTL: "1" });
 		await etcd("kv/put", { key: base64("/hosts/c"), value: base64("4"), lease });
@@ -100,6 +104,7 @@ describe("keys of etcd", () => {
 		await shows("out", "1");
 		await server.stop("SIGKILL");
 		await start(data);
+
 		const response = await fetch(`http://${host}:2379/v3/kv/put`, {
 			method: "POST",
 			body: JSON.stringify({ key: base64("/x"), value: base64("2") }),
@@ -125,11 +130,13 @@ describe("keys of etcd", () => {
 		);
 		daemon("-config", path("c.hcl"));
 		await shows("pairs", "1 1\n");
+
 		for (let round = 2; round <= 20; round++) {
 			const value = base64(String(round));
 			const puts = ["/pair/a", "/pair/b"].map((key) => ({ request_put: { key: base64(key), value } }));
 			await etcd("kv/txn", { success: puts });
 		}
+
 		await eventually("the last pair", () => content("pairs")?.endsWith("20 20\n") === true);
 		for (const line of content("pairs")?.trim().split("\n") ?? []) expect(line).toMatch(/^(\d+) \1$/);
 	});
@@ -155,11 +162,13 @@ describe("keys of etcd", () => {
 			"initial-advertise-peer-urls": urls(2380),
 			"initial-cluster": `default=${urls(2380)}`,
 		};
+
 		file("etcd.json", JSON.stringify(settings));
 		file("t.ctmpl", '{{ key "a" }}');
 		const args = ["-source", `etcd=${other}:2379`, "-once", "-consul-retry-attempts=1", "-template"];
 		const unreachable = await run(...args, `${path("t.ctmpl")}:${path("out")}`);
 		expect(unreachable).toMatchObject({ exitCode: 14, stderr: expect.stringContaining("is etcd running there?") });
+
 		const configured = background("etcd", ["--config-file", path("etcd.json")]);
 		try {
 			await eventually("etcd", async () => (await fetch(`${urls(2379)}/health`)).ok);

@@ -117,13 +117,16 @@ describe("in front of real servers", () => {
 		vi.stubEnv("NGINX_PID", path("pid"));
 		vi.stubEnv("NGINX_LISTEN", site);
 		vi.stubEnv("HAPROXY_BIND", site);
+
 		const started = daemon("-consul-addr", agent.address, "-config", path("c.hcl"));
 		renderer = started;
 		await eventually("the first backend", async () => (await ask()) === "one");
+
 		const pid = await eventually("the pid file", () => Number(content("pid")) || undefined);
 		const old = name === "nginx" ? childrenOf(pid) : [pid];
 		await register(host, 9_002);
 		await eventually("the second backend", async () => (await ask()) === "two");
+
 		// The old processes accept connections for a moment after a reload.
 		await eventually("the end of the old processes", () => old.every(hasEnded));
 		const good = content("out");
@@ -131,6 +134,7 @@ describe("in front of real servers", () => {
 		await eventually("the warning", () => started.output().includes('instance "odd" of service "shop"'));
 		expect(content("out")).toBe(good);
 		expect(await ask()).toBe("two");
+
 		await register(host, 9_001);
 		await eventually("the first backend again", async () => (await ask()) === "one");
 	}

@@ -44,11 +44,13 @@ test("one failing template never affects another", async () => {
 		template { contents = "x" destination = "${path("folder")}" }
 		template { contents = "{{ key \\"a\\" }}" destination = "${path("good")}" }`,
 	);
+
 	const program = daemon("-consul-addr", agent.address, "-config", path("c.hcl"));
 	for (const value of ["1", "2"]) {
 		await agent.client.kv.put("a", value);
 		await eventually(`the good file has ${value}`, () => content("good") === value);
 	}
+
 	for (const [, report] of failures) await eventually(report, () => program.output().includes(report));
 	expect(program.output()).toContain("folder: is a directory");
 	expect(program.child.exitCode).toBeNull();

@@ -56,16 +56,20 @@ describe("several files as one", () => {
 			"c.hcl",
 			`group "g" { ${member("cert")} ${late.replace("LATE", path("late"))} command = "echo x >> ${path("log")}" }`,
 		);
+
 		const started = daemon(...at, "-config", path("c.hcl"), "-http", `${network}.13:9482`);
 		const state = async () => JSON.stringify(await (await fetch(`http://${network}.13:9482/v1/templates`)).json());
 		await eventually("waiting", async () => (await state()).includes("does not exist"));
 		expect(content("cert")).toBeUndefined();
+
 		await agent.client.kv.put("group/late", "bad");
 		await eventually("refused", () => started.output().includes("keeping the old file"));
 		expect([content("cert"), content("late")]).toEqual([undefined, undefined]);
+
 		await agent.client.kv.put("group/late", "good");
 		await shows("log", "x\n");
 		expect([content("cert"), content("late")]).toEqual(["1", "good"]);
+
 		await agent.client.kv.delete("group/late");
 	});
 
@@ -93,12 +97,14 @@ describe("several files as one", () => {
 			"c.hcl",
 			`template { source = "${path("t")}" destination = "${path("sites")}/{{ .Name }}.conf" for_each = "services" prune = true command = "echo x >> ${path("log")}" }`,
 		);
+
 		const visible = () => readdirSync(path("sites")).filter((name) => !name.startsWith("."));
 		const wanted = (services: readonly string[]) =>
 			["consul.conf", "foreign.conf", ...services.map((name) => `${name}.conf`)].sort();
 		const args = [...at, "-config", path("c.hcl")];
 		const first = daemon(...args);
 		await shows("log", "x\n");
+
 		expect(visible().sort()).toEqual(wanted(names));
 		expect(content("sites/site-7.conf")).toBe("server 10.0.0.1:8007\n");
 		await agent.client.catalog.deregister({ Node: "n", ServiceID: "site-7" });
@@ -107,8 +113,9 @@ describe("several files as one", () => {
 			"the new set",
 			() => visible().sort().join() === wanted([...names.filter((name) => name !== "site-7"), "site-150"]).join(),
 		);
-		// Files that became obsolete while the program was stopped are found after the restart, because a record next to the
-		// files lists them.
+
+		// Files that became obsolete while the program was stopped are found after the restart, because a record next to
+		// the files lists them.
 		await first.stop("SIGTERM");
 		await agent.client.catalog.deregister({ Node: "n" });
 		expect(await run("plan", ...args)).toMatchObject({ exitCode: 2 });

@@ -85,11 +85,13 @@ describe.each(programs)("%s", (program) => {
 			haproxy { socket = "${balancer.socket}" config = "${balancer.file}" reload = "${balancer.reloadCommand}" poll = "100ms"
 				backend "api" { ${block} } }`,
 		);
+
 		const renderer = daemon("-config", path("template.hcl"), "-http", http, "-log-level", "info");
 		await eventually("the file and its command", () => {
 			if (renderer.child.exitCode !== null) throw new Error(renderer.output());
 			return existsSync(balancer.file) && balancer.reloads() === 1;
 		});
+
 		await balancer.start();
 		return { balancer, renderer };
 	}
@@ -151,24 +153,29 @@ describe.each(programs)("%s", (program) => {
 			const [one = 0, two = 0, three = 0] = upstreams.ports;
 			await register("n1", { port: one });
 			await register("n2", { port: two });
+
 			const { balancer } = await started('server_line = "check inter 2s"', balance);
 			await waitForServers(balancer, [one, two]);
 			await maintenance("n2", true);
 			await waitForServers(balancer, [one]);
 			await waitForFile(balancer, await balancer.servers());
+
 			// The new process starts from the file, in which a draining server has weight 0, and rejects all other weights.
 			await balancer.kill();
 			await balancer.start();
+
 			const before = balancer.reloads();
 			await maintenance("n2", false);
 			await waitForServers(balancer, [one, two]);
 			expect(balancer.reloads()).toBe(before + 1);
+
 			await register("n1", { port: one, weight: 7 });
 			await register("n3", { port: three });
 			await agent.client.catalog.deregister({ Node: "n2" });
 			await waitForServers(balancer, [one, three]);
 			await eventually("the weight", async () => (await balancer.servers()).some((line) => line.endsWith(" ready 7")));
 			expect(balancer.reloads()).toBeLessThanOrEqual(before + 3);
+
 			await waitForFile(balancer, await balancer.servers());
 		},
 	);
@@ -182,6 +189,7 @@ describe.each(programs)("%s", (program) => {
 				socket.end("up 50%\n");
 			});
 		});
+
 		await new Promise<void>((resolve) => checkAgent.listen(0, upstreamHost, resolve));
 		try {
 			const { port } = checkAgent.address() as { port: number };
@@ -247,13 +255,16 @@ describe.each(programs)("%s", (program) => {
 		});
 		await register("n7", { id: "name", port: 80, address: "no.such.host.invalid" });
 		await register("n8", { id: "none", port: 0 });
+
 		const { balancer, renderer } = await started('server_line = "check inter 2s"');
 		await waitForServers(balancer, [one, two, three, four]);
 		const names = await balancer.servers();
 		await waitForFile(balancer, names);
+
 		for (const id of ["typo", "line\\nserver evil 127.0.0.1:1", "name", "none"]) {
 			expect(renderer.output().split(`service "${id}" on node`)).toHaveLength(2);
 		}
+
 		// The names do not change if the instances arrive in a different order.
 		await renderer.stop("SIGKILL");
 		await agent.client.catalog.deregister({ Node: "n3" });
@@ -261,6 +272,7 @@ describe.each(programs)("%s", (program) => {
 		await waitForServers(balancer, [one, two, four]);
 		await register("n3", { id: "服务一; show info", port: three });
 		await waitForServers(balancer, [one, two, three, four]);
+
 		expect(await balancer.servers()).toEqual(names);
 		expect(balancer.reloads()).toBe(1);
 	});

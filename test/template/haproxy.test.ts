@@ -96,11 +96,13 @@ describe("haproxy block", { timeout: isExploring ? 900_000 : 120_000 }, () => {
 			haproxy { socket = "${balancer.socket}" config = "${balancer.file}" reload = "${balancer.reloadCommand}" poll = "200ms"
 				backend "api" { ${block} } }`,
 		);
+
 		const renderer = daemon("-config", path("template.hcl"), "-http", http, "-log-level", "info");
 		await eventually("the file and its command", () => {
 			if (renderer.child.exitCode !== null) throw new Error(renderer.output());
 			return balancer.reloads() === 1;
 		});
+
 		await balancer.start();
 		await balanced(balancer);
 		return { balancer, renderer };
@@ -125,14 +127,17 @@ describe("haproxy block", { timeout: isExploring ? 900_000 : 120_000 }, () => {
 	])("%s change under load without a reload and without a failed request", async (_name, block) => {
 		const { balancer } = await setUp(block, 4);
 		const load = startLoad({ address: bind, host: "api", requestsPerSecond: 500 });
+
 		for (let event = 0; event < (isExploring ? 1_000 : 30); event++) {
 			await catalog.change(event * 3 + Math.floor(event / 8));
 			await balanced(balancer);
 		}
+
 		const { answered, failed, failures } = await load.stop();
 		expect({ failed, failures }).toEqual({ failed: 0, failures: {} });
 		expect(answered).toBeGreaterThan(0);
 		expect(balancer.reloads()).toBe(1);
+
 		await fileIsEqual(balancer);
 		const metrics = await (await fetch(`http://${http}/metrics`)).text();
 		expect(
@@ -148,6 +153,7 @@ describe("haproxy block", { timeout: isExploring ? 900_000 : 120_000 }, () => {
 			(await balancer.servers()).includes(`api-${first} ${host}:${first} ready 7`),
 		);
 		await catalog.add(first, { weight: 1 });
+
 		const download = await new Promise<{ port: number; whole: Promise<number> }>((resolve, reject) => {
 			get(`http://${bind}/download/300000`, { agent: false }, (response) => {
 				let bytes = 0;
@@ -158,6 +164,7 @@ describe("haproxy block", { timeout: isExploring ? 900_000 : 120_000 }, () => {
 				resolve({ port: Number(response.headers["x-instance"]), whole });
 			}).on("error", reject);
 		});
+
 		const load = startLoad({ address: bind, host: "api", requestsPerSecond: 100 });
 		await catalog.drain(download.port);
 		await eventually("draining", async () =>
@@ -166,6 +173,7 @@ describe("haproxy block", { timeout: isExploring ? 900_000 : 120_000 }, () => {
 		await fileIsEqual(balancer);
 		await catalog.remove(download.port);
 		await eventually("gone", async () => (await balancer.servers()).length === 1);
+
 		expect(await balancer.ready()).toEqual([`${host}:${download.port === first ? second : first}`]);
 		expect(await download.whole).toBe(300_000);
 		await eventually("removed when its last request has ended", async () =>
@@ -179,12 +187,14 @@ describe("haproxy block", { timeout: isExploring ? 900_000 : 120_000 }, () => {
 		let renderer = firstRenderer;
 		let empty = 0;
 		let watching = true;
+
 		const watched = (async () => {
 			while (watching) {
 				if ((await balancer.ready())?.length === 0) empty++;
 				await new Promise((resolve) => setTimeout(resolve, 2));
 			}
 		})();
+
 		for (let round = 0; round < (isExploring ? 60 : 6); round++) {
 			const changing = catalog.change(round * 5 + 1);
 			// Kill the program at different times between the change in the catalog and the end of its effects.
@@ -201,6 +211,7 @@ describe("haproxy block", { timeout: isExploring ? 900_000 : 120_000 }, () => {
 			}
 			await balanced(balancer);
 		}
+
 		await fileIsEqual(balancer);
 		watching = false;
 		await watched;
@@ -214,15 +225,18 @@ describe("haproxy block", { timeout: isExploring ? 900_000 : 120_000 }, () => {
 		file("haproxy.ctmpl", `${balancer.template('{{ haproxyServers "api" }}')}\n{{ key "haproxy/extra" }}\n`);
 		daemon("-config", path("template.hcl"), "-http", http, "-log-level", "info");
 		await eventually("the new backend", async () => (await balancer.ask("show backend")).includes("\nmore\n"));
+
 		expect(balancer.reloads()).toBe(2);
 		await catalog.add(upstreams.ports[4] as number);
 		await balanced(balancer);
 		expect(balancer.reloads()).toBe(2);
+
 		await catalog.clear();
 		await eventually("503", async () => (await fetch(`http://${bind}/`)).status === 503);
 		await catalog.add(upstreams.ports[0] as number);
 		await eventually("200", async () => (await fetch(`http://${bind}/`)).status === 200);
 		expect(balancer.reloads()).toBe(2);
+
 		const { stdout } = await run("status", "-http", http);
 		expect(stdout).toMatch(/backend {3}api <- api \(dynamic, 1 ready, 0 draining/);
 	});
@@ -239,6 +253,7 @@ describe("haproxy block", { timeout: isExploring ? 900_000 : 120_000 }, () => {
 			template { source = "${path("haproxy.ctmpl")}" destination = "${balancer.file}" }
 			haproxy { socket = "${balancer.socket}" config = "${balancer.file}" backend "api" { } }`,
 		);
+
 		expect((await run("-config", path("once.hcl"), "-once")).exitCode).toBe(0);
 		expect(balancer.serversInFile()).toHaveLength(1);
 		await balancer.start();

@@ -48,11 +48,13 @@ describe("without a token", () => {
 			"tree.hbs": ['{{#each (tree "a/")}}{{Key}}{{/each}}', `'key:read' on "a/"`],
 			key: ['{{ keyOrDefault "app/color" "red" }}', `'key:read' on "app/color"`],
 		} as const;
+
 		const args = Object.entries(templates).flatMap(([name, [text]]) => {
 			file(name, text);
 			file(`${name}.out`, "old");
 			return ["-template", `${path(name)}:${path(`${name}.out`)}`];
 		});
+
 		const started = daemon("-consul-addr", agent.address, "-exec", `touch ${path("started")}`, ...args);
 		for (const [name, [, right]] of Object.entries(templates)) {
 			await eventually(right, () => started.output().includes(right));

@@ -64,9 +64,11 @@ function keepOpen() {
 	const [program, args] = inside("client", ...peer, "keep", vip);
 	const child = spawn(program, [...args], { stdio: ["pipe", "pipe", "inherit"] });
 	let text = "";
+
 	child.stdout.on("data", (chunk: Buffer) => {
 		text += chunk.toString();
 	});
+
 	return {
 		instance: () => eventually("it is connected", () => /^(\S+:\d+)\n/.exec(text)?.[1]),
 		says: (line: string) => {
@@ -86,6 +88,7 @@ describe("examples/layer4", () => {
 			await succeed("ip", ["netns", "add", namespace(place)]);
 			await run(place, "ip", "link", "set", "lo", "up");
 		}
+
 		await connectRouter("client", "10.98.1", ["10.98.1.2"]);
 		await connectRouter(
 			"server",
@@ -93,6 +96,7 @@ describe("examples/layer4", () => {
 			instances.map((instance) => instance.split(":")[0] ?? ""),
 		);
 		await run("router", "sh", "-c", "echo 1 > /proc/sys/net/ipv4/ip_forward");
+
 		// The rules affect the router's own connections only if there is a route to the address.
 		await run("router", "ip", "route", "add", "192.0.2.0/24", "dev", "l4server");
 		const server = start("server", ...peer, "serve", ...instances);

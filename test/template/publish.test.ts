@@ -28,6 +28,7 @@ describe("check, swap, verify, roll back", () => {
 			...[...at, "-template", `${path("t")}:${path("out")}:echo ran >> ${path("ran")}`],
 			...["-check", "grep good {{.Src}} || { echo 'no good' >&2; exit 4; }"],
 		);
+
 		await shows("out", "good 1\n");
 		await put("bad");
 		const said = [
@@ -36,6 +37,7 @@ describe("check, swap, verify, roll back", () => {
 			`${path("out")}: check: command`,
 			"non-zero status 4: no good; keeping the old file",
 		];
+
 		for (const text of said) await eventually(text, () => started.output().includes(text));
 		expect(content("out")).toBe("good 1\n");
 		await put("good 2");
@@ -105,6 +107,7 @@ describe("check, swap, verify, roll back", () => {
 		await put(large);
 		config(more.replaceAll("MARK", path("mark")));
 		file("out", "old");
+
 		const started = daemon(...at, "-config", path("c.hcl"));
 		if (more === "") {
 			await eventually("a temporary file or the new one", () => {
@@ -113,10 +116,12 @@ describe("check, swap, verify, roll back", () => {
 				return started.child.kill("SIGKILL");
 			});
 		}
+
 		expect((await started.exited).signal).toBe("SIGKILL");
 		const left = content("out") === "old" ? "old" : content("out") === `${large}\n` ? "new" : "broken";
 		if (more === "") expect(["old", "new"], when).toContain(left);
 		else expect(left).toBe(wanted);
+
 		// The next start must handle the state that the kill has left.
 		config("");
 		expect(await run(...at, "-once", "-config", path("c.hcl"))).toMatchObject({ exitCode: 0 });
@@ -148,6 +153,7 @@ describe("check, swap, verify, roll back", () => {
 			".out.0123456789ab.tmp",
 			".out.tmp",
 		];
+
 		for (const name of [...names, `.out.${dead}0123456789ab.tmp`]) file(name, "x");
 		await put("new");
 		config("");

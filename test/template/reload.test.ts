@@ -29,6 +29,7 @@ describe("working on templates", () => {
 		await shows("out", "1 good A");
 		file("t", '2 good {{ key "reload/b" }}');
 		await shows("out", "2 good B");
+
 		for (const [text, reason] of [
 			["{{ if", "keeping the previous template"],
 			["", "is empty; keeping the previous template"],
@@ -39,6 +40,7 @@ describe("working on templates", () => {
 			await eventually(reason, () => started.output().slice(before).includes(reason));
 			expect(content("out")).toBe("2 good B");
 		}
+
 		// Like an editor, write another file and rename it.
 		writeFileSync(path("t.new"), '3 good {{ key "reload/a" }}');
 		renameSync(path("t.new"), path("t"));
@@ -70,10 +72,12 @@ describe("working on templates", () => {
 		file("t", '{{ template "head" (key "reload/a") }}');
 		file("u", '{{ template "late" }}');
 		file("v.hbs", '{{> foot x="B"}}');
+
 		const templates = ["t", "u", "v.hbs"].map(
 			(name) => `template { source = "${path(name)}" destination = "${path(`${name}.out`)}" }`,
 		);
 		file("c.hcl", `partials = ["${path("parts")}/*.*"]\n${templates.join("\n")}`);
+
 		const started = daemon(...at, "-watch-templates", "-config", path("c.hcl"));
 		await shows("t.out", "head A");
 		await shows("v.hbs.out", "foot B");
@@ -90,6 +94,7 @@ describe("working on templates", () => {
 		await shows("u.out", "now");
 		await shows("v.hbs.out", "new B");
 		file("c.hcl", `template { contents = "x" destination = "${path("w")}" partials = ["${path("parts/none.tpl")}"] }`);
+
 		const { exitCode, stderr } = await run("-once", "-config", path("c.hcl"));
 		expect({ exitCode, written: content("w") }).toEqual({ exitCode: 14, written: undefined });
 		expect(stderr).toContain(`partials: ${path("parts/none.tpl")}: cannot read the file`);
@@ -105,10 +110,12 @@ describe("working on templates", () => {
 			"t",
 			'{{ range service "rec" }}{{ .Node }} {{ .Port }} {{ .Tags }}{{ end }} {{ range ls "reload" }}{{ .Key }}={{ .Value }} {{ end }}',
 		);
+
 		const template = ["-template", `${path("t")}:${path("out")}`];
 		const recorded = await run("record", ...at, ...template);
 		expect(recorded.exitCode).toBe(0);
 		expect(content("out")).toBeUndefined();
+
 		file("data.json", recorded.stdout);
 		expect(await run(...at, "-once", ...template)).toMatchObject({ exitCode: 0 });
 		file("spec.yaml", "template: t\ndata: data.json\ncases: [{ name: recorded, expect: out }]");
@@ -117,6 +124,7 @@ describe("working on templates", () => {
 			exitCode: 0,
 			stdout: `ok    ${path("spec.yaml")}: recorded\n1 passed, 0 failed\n`,
 		});
+
 		file("t", "other");
 		expect(await run("test", path("spec.yaml"))).toMatchObject({ exitCode: 1 });
 		expect(await run("test")).toMatchObject({ exitCode: 13 });

@@ -28,6 +28,7 @@ describe("what disco-template is waiting for", () => {
 		const denying = createServer((_request, response) => {
 			response.writeHead(403).end("Permission denied: token lacks key:read");
 		});
+
 		await new Promise<void>((resolve) => denying.listen(9_481, `${network}.12`, resolve));
 		const render = async (name: string, text: string, address = agent.address) => {
 			file(name, text);
@@ -36,6 +37,7 @@ describe("what disco-template is waiting for", () => {
 			expect(exitCode, stderr).toBe(3);
 			return stderr;
 		};
+
 		// These run concurrently, so that the timeout can be long enough for a response on a busy machine.
 		const [missing, datacenter, dead, denied] = await Promise.all([
 			render("missing", 'first line\n{{ key "status/none" }}'),
@@ -43,6 +45,7 @@ describe("what disco-template is waiting for", () => {
 			render("dead", 'first line\n{{ key "a" }}', `${network}.12:1`),
 			render("t.hbs", 'x {{key "status/denied"}}', `${network}.12:9481`),
 		]).finally(() => denying.close());
+
 		for (const [name, stderr] of Object.entries({ missing, datacenter, dead })) {
 			expect(stderr).toContain(`${path(name)}:2:4 waits for `);
 		}
@@ -57,9 +60,11 @@ describe("what disco-template is waiting for", () => {
 		await agent.client.kv.put("status/value", "secret value");
 		file("t", '{{ key "status/value" }}');
 		file("u", '{{ key "status/later" }}');
+
 		const templates = ["t", "u"].flatMap((name) => ["-template", `${path(name)}:${path(`${name}.out`)}`]);
 		daemon(...at, ...templates, "-http", http, "-check", "grep -qv bad {{.Src}}");
 		await shows("t.out", "secret value");
+
 		const get = (what: string) => fetch(`http://${http}${what}`);
 		const waiting = await eventually("the missing key", async () => {
 			const { exitCode, stdout } = await run("status", "-http", http);
@@ -68,12 +73,14 @@ describe("what disco-template is waiting for", () => {
 		expect(waiting.exitCode).toBe(1);
 		expect(waiting.stdout).toContain(`${path("u")}:1:4 waits for kv.block(status/later): does not exist`);
 		expect((await get("/health")).status).toBe(200);
+
 		const ready = await get("/ready");
 		expect(ready.status).toBe(503);
 		expect(await ready.json()).toMatchObject({
 			Ready: false,
 			Open: [{ State: "waiting", WaitsFor: [{ Dependency: "kv.block(status/later)", Reason: "absent" }] }],
 		});
+
 		await agent.client.kv.put("status/later", "bad");
 		await eventually("the refusal", async () =>
 			(await (await get("/metrics")).text()).includes('refused_total{template="'),
@@ -83,6 +90,7 @@ describe("what disco-template is waiting for", () => {
 		);
 		await agent.client.kv.put("status/later", "good");
 		await eventually("readiness", async () => (await get("/ready")).status === 200);
+
 		expect((await run("status", "-http", http)).exitCode).toBe(0);
 		const all = await (await get("/v1/templates")).text();
 		expect(JSON.parse(all)).toMatchObject({
@@ -106,8 +114,10 @@ describe("what disco-template is waiting for", () => {
 			`${template("kept", "")} ${template("emptied", `on_stale = "empty" command = "echo x >> ${path("ran")}"`)}`,
 		);
 		file("d.hcl", template("failed", 'on_stale = "fail"'));
+
 		const started = daemon(...options, path("c.hcl"), "-http", `${network}.12:9483`);
 		const failing = daemon(...options, path("d.hcl"));
+
 		try {
 			for (const name of ["kept", "emptied", "failed"]) {
 				await shows(name, "value");
@@ -117,10 +127,12 @@ describe("what disco-template is waiting for", () => {
 		} finally {
 			await own.stop();
 		}
+
 		await shows("emptied", "");
 		await shows("ran", "x\nx\n");
 		expect(await failing.exited).toMatchObject({ code: 14 });
 		expect(failing.output()).toContain("its data is older than max_age");
+
 		const status = (await (await fetch(`http://${network}.12:9483/v1/templates`)).json()) as object;
 		expect(status).toMatchObject({
 			Ready: false,
@@ -128,12 +140,15 @@ describe("what disco-template is waiting for", () => {
 			Templates: [{ State: "stale" }, { State: "stale" }],
 		});
 		expect([content("kept"), content("failed")]).toEqual(["value", "value"]);
+
 		const shown = await run("status", "-http", `${network}.12:9483`);
 		expect(shown).toMatchObject({ exitCode: 1 });
 		expect(shown.stdout).toContain("failing   kv.block(status/age) since ");
+
 		const metrics = await (await fetch(`http://${network}.12:9483/metrics`)).text();
 		expect(metrics).toContain("disco_template_watches_failing 1\n");
 		expect(metrics).toMatch(/disco_template_stale\{[^}]*kept"\} 1\n/);
+
 		const back = await startDevAgent(discoWords, `${network}.6`);
 		try {
 			await back.client.kv.put("status/age", "again");
@@ -158,6 +173,7 @@ describe("what disco-template is waiting for", () => {
 		await agent.client.kv.put("status/plan", "b");
 		file("t", 'a\n{{ key "status/plan" }}\nc\n');
 		file("out", "a\nold\nc\n");
+
 		const args = [...at, "-template", `${path("t")}:${path("out")}:touch ${path("ran")}`];
 		const planned = await run("plan", ...args);
 		expect(planned).toMatchObject({
@@ -169,6 +185,7 @@ describe("what disco-template is waiting for", () => {
 		expect(await run("-once", ...args)).toMatchObject({ exitCode: 0 });
 		expect(content("out")).toBe("a\nb\nc\n");
 		expect(await run("plan", ...args)).toMatchObject({ exitCode: 0, stdout: "" });
+
 		file("t", "{{ nope }}");
 		expect(await run("plan", ...args)).toMatchObject({ exitCode: 14 });
 	});

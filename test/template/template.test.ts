@@ -68,6 +68,7 @@ describe.each(agentKinds)("with %s", (_name, start) => {
 		expect(content("out")).toContain(
 			'acl host_shop hdr_beg(host) -i shop."haproxy.service.consul" use_backend shop_backend',
 		);
+
 		await eventually("first run", () => content("runs") === "x\n");
 		await register("n2", "s2", 5002);
 		await eventually("second server", () => content("out")?.includes("server n2-5002 10.1.0.2:5002"));
@@ -102,6 +103,7 @@ describe.each(agentKinds)("with %s", (_name, start) => {
 			"-exec-kill-signal",
 			"SIGTERM",
 		);
+
 		await shows("log", "up\n");
 		await agent.client.kv.put("e2e/code", "end");
 		expect(await supervisor.exited).toEqual({ code: 9, signal: null });
@@ -126,12 +128,14 @@ describe.each(agentKinds)("with %s", (_name, start) => {
 		file("broken.ctmpl", "{{ if }}");
 		file("good.ctmpl", '{{ key "e2e/number" }}');
 		file("bad", "last good");
+
 		const started = daemon(
 			...at,
 			...["bad", "broken", "good"].flatMap((name) => ["-template", `${path(`${name}.ctmpl`)}:${path(name)}`]),
 		);
 		await shows("good", "many");
 		expect(content("bad")).toBe("last good");
+
 		await eventually("the report", () =>
 			started.output().includes("broken.ctmpl: parse: template: :1: missing value for if"),
 		);
@@ -166,12 +170,14 @@ describe.each(agentKinds)("with %s", (_name, start) => {
 		running.push(systemd);
 		await eventually("the socket", () => systemd.output().includes("bound"));
 		file("t", '{{ key "e2e/systemd" }}');
+
 		const args = [program, ...at, "-template", `${path("t")}:${path("out")}`];
 		running.push(background(process.execPath, args, { env: { ...process.env, NOTIFY_SOCKET: socket } }));
 		await agent.client.kv.put("e2e/systemd", "1");
 		await eventually("READY=1", () => systemd.output().includes("READY=1"));
 		await agent.client.kv.put("e2e/systemd", "2");
 		await shows("out", "2");
+
 		expect(systemd.output().match(/READY=1/g)).toHaveLength(1);
 	});
 
@@ -194,6 +200,7 @@ describe.each(agentKinds)("with %s", (_name, start) => {
 	test("with -dedup another program takes over when the leader ends", async () => {
 		await agent.client.kv.put("e2e/shared", "1");
 		file("t", '{{ key "e2e/shared" }}');
+
 		const programs = ["one", "two"].map((name) => {
 			mkdirSync(path(name));
 			const args = [resolve(program), ...at, "-dedup", "-log-level", "info", "-template", `${path("t")}:out`];
@@ -201,6 +208,7 @@ describe.each(agentKinds)("with %s", (_name, start) => {
 			running.push(started);
 			return { name, started };
 		});
+
 		for (const { name } of programs) await shows(`${name}/out`, "1");
 		const leader = await eventually("a leader", () =>
 			programs.find(({ started }) => started.output().includes("(dedup) leader")),
@@ -281,6 +289,7 @@ describe("errors are one line with the problem and its place", () => {
 	test("rendered files and commands are logged, but not with -compat or a higher log level", async () => {
 		file("t.ctmpl", "new");
 		const to = (name: string) => ["-template", `${path("t.ctmpl")}:${path(name)}:true ${name}`];
+
 		const logged = async (...args: readonly string[]) => {
 			const { stderr } = await once(...args);
 			return stderr.split("\n").map((line) => line.replace(/^\S+ /, ""));

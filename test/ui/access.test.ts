@@ -133,14 +133,17 @@ describe("events, queries and access in Chromium", () => {
 		await page.getByLabel("DNS TTL").fill("5s");
 		await page.getByRole("button", { name: "Save" }).click();
 		await page.getByText("The query was saved.").waitFor();
+
 		expect((await client.preparedQuery.get(id)).value).toMatchObject({
 			Service: { Service: "web" },
 			DNS: { TTL: "5s" },
 		});
+
 		await page.getByRole("button", { name: "Delete…" }).click();
 		await page.getByRole("dialog").getByRole("button", { name: "Delete" }).click();
 		await page.getByRole("button", { name: "Undo" }).click();
 		await page.getByRole("row", { name: /^old web/ }).waitFor();
+
 		// The one problem is the rejected definition.
 		expect(ui.problems.splice(0)).toHaveLength(1);
 		await ui.leave();
@@ -198,6 +201,7 @@ describe("events, queries and access in Chromium", () => {
 		await page.getByLabel("Rules").fill('key "a" { policy = "write" }');
 		await page.getByRole("button", { name: "Create" }).click();
 		await page.getByRole("heading", { name: "deploy" }).waitFor();
+
 		const policies = (await client.acl.policies()).value;
 		expect(policies.map(({ Name: name }) => name)).toContain("deploy");
 		await ui.leave("Failed to load resource");
@@ -218,6 +222,7 @@ describe("events, queries and access in Chromium", () => {
 		await page.getByLabel("Expires after").fill("1h");
 		await page.getByRole("button", { name: "Create" }).click();
 		await page.getByRole("heading", { name: "ci" }).waitFor();
+
 		const { value } = await client.acl.tokens();
 		expect(value.find(({ Description: text }) => text === "ci")).toMatchObject({ Roles: [{ Name: "readers" }] });
 		await ui.leave();

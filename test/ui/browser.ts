@@ -56,27 +56,34 @@ export async function openBrowser(host: string): Promise<UiBrowser> {
 		if (incoming.url === "/empty") return void response.setHeader("Content-Type", "text/html").end();
 		const path = incoming.url?.startsWith(`${prefix}/`) ? incoming.url.slice(prefix.length) : undefined;
 		if (path === undefined) problems.push(`${incoming.url} is outside of the prefix`);
+
 		const { method } = incoming;
 		const { [fromHeader]: from = "127.0.0.1", ...headers } = incoming.headers;
 		const target = { host, port: 8500, path: path ?? "/outside", localAddress: String(from) };
+
 		const sent = request({ ...target, method, headers }, (received) => {
 			response.writeHead(received.statusCode ?? 502, received.headers);
 			// If the agent exits in the middle of a response, close the browser's connection too.
 			pipeline(received, response, () => {});
 		});
+
 		sent.on("error", () => response.destroy());
 		response.on("close", () => sent.destroy());
 		incoming.pipe(sent);
 	});
+
 	await new Promise<void>((resolve) => proxy.listen(0, host, resolve));
 	const root = `http://${host}:${(proxy.address() as AddressInfo).port}${prefix}/`;
 	const browser = await chromium.launch({ executablePath: "/usr/bin/chromium-headless-shell", args: ["--no-sandbox"] });
 	const page = await browser.newPage({ reducedMotion: "reduce" });
+
 	// With this timeout, a missing element fails with its name instead of running into the test's timeout.
 	page.setDefaultTimeout(30_000);
+
 	page.on("console", (message) => {
 		if (message.type() === "error") problems.push(message.text());
 	});
+
 	page.on("pageerror", ({ message }) => problems.push(message));
 	const empty = async () => {
 		await page.unrouteAll({ behavior: "ignoreErrors" });
@@ -84,6 +91,7 @@ export async function openBrowser(host: string): Promise<UiBrowser> {
 		await page.evaluate("sessionStorage.clear(), localStorage.clear()");
 		return problems.splice(0);
 	};
+
 	return {
 		root,
 		page,

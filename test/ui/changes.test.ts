@@ -26,15 +26,18 @@ describe("what changed, in Chromium", () => {
 		const { client } = agent;
 		for (const id of ["web-1", "web-2", "web-3"]) await register(id, "passing", "200 OK");
 		await client.kv.put("app/port", "8080");
+
 		// Make one change of each kind: a check, a key and maintenance mode.
 		await register("web-3", "critical", "503 <img src=x onerror=alert(1)>");
 		await client.kv.put("app/port", "9090");
 		await client.agent.registerService({ Name: "api", Port: 9000 });
 		await client.agent.serviceMaintenance("api", true, { reason: "kernel update" });
 		for (const value of ["hunter1", "hunter2"]) await client.kv.put("app/DB_PASSWORD", value);
+
 		await eventually("the maintenance in the timeline", async () => {
 			return (await client.timeline.changes({ search: "kernel update" })).value.Entries.length === 1;
 		});
+
 		ui = await openBrowser(host);
 	});
 	afterAll(async () => {
@@ -50,6 +53,7 @@ describe("what changed, in Chromium", () => {
 			const rows = page.getByRole("table", { name: "Changes" }).getByRole("row");
 			await rows.filter({ hasText: "Maintenance started" }).waitFor();
 			expect(await page.content()).not.toMatch(/>9090</);
+
 			await rows.filter({ hasText: "Changed" }).getByRole("button", { name: "Show values of app/port" }).click();
 			await rows.getByText("9090").waitFor();
 			const texts = (await rows.allInnerTexts()).map((text) => text.replaceAll(/\s+/g, " "));
@@ -59,6 +63,7 @@ describe("what changed, in Chromium", () => {
 				/web.*Healthy → down.*503 <img/,
 			];
 			const places = found.map((each) => texts.findIndex((text) => each.test(text)));
+
 			expect(places.every((place) => place >= 0)).toBe(true);
 			expect(places).toEqual(places.toSorted((a, b) => a - b));
 		},
@@ -118,13 +123,16 @@ describe("what changed, in Chromium", () => {
 		const row = (name: RegExp) => page.getByRole("row", { name });
 		await agent.client.kv.put("app/color", "red\nblue\n".repeat(20));
 		await row(/app\/color Created/).waitFor();
+
 		// Changes that arrive between keystrokes must not reset the field.
 		const filter = page.getByRole("searchbox");
+
 		for (const key of "app/port") {
 			await filter.press(key, { delay: 50 });
 			await agent.client.kv.put("typed", key);
 		}
 		expect(await filter.inputValue()).toBe("app/port");
+
 		// On a busy machine, part of the text is applied first, and the full text then redraws the list.
 		await page.waitForURL(/filter=app%2Fport$/);
 		await row(/app\/color/).waitFor({ state: "detached" });
@@ -138,6 +146,7 @@ describe("what changed, in Chromium", () => {
 			.click();
 		await page.getByRole("dialog").getByRole("button", { name: "Undo" }).click();
 		await page.getByText("The change to app/port was undone.").waitFor();
+
 		const { value } = await agent.client.kv.get("app/port");
 		expect(value && kvText(value)).toBe("8080");
 		await page.getByRole("searchbox").fill("nothing like this");

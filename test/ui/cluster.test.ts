@@ -41,15 +41,18 @@ describe("the page of a cluster in Chromium", () => {
 			const voters = found.filter(({ Voter: isVoter }) => isVoter);
 			return isHealthy && voters.length === 3 && found.find(({ Leader: isLeader }) => isLeader)?.Name;
 		});
+
 		stopped = servers.findLast(({ name }) => name !== leader) as ClusterAgent;
 		alive = servers
 			.filter((each) => each !== stopped)
 			.toSorted((a, b) => Number(b.name === leader) - Number(a.name === leader));
 		await stopped.end("SIGKILL");
+
 		await eventually("the failed server", async () => {
 			const { Servers: found } = await health();
 			return found.some(({ Name: name, SerfStatus: status }) => name === stopped.name && status === "failed");
 		});
+
 		ui = await openBrowser((alive[0] as ClusterAgent).host);
 	});
 	afterAll(async () => {
@@ -105,6 +108,7 @@ describe("the page of a cluster in Chromium", () => {
 		await page.getByText(`${stopped.name} was removed from the servers.`).waitFor();
 		await page.getByText(`Server ${stopped.name} is lost.`).waitFor({ state: "detached" });
 		await ui.leave("Failed to load resource");
+
 		expect((await health()).Servers.map(({ Name: name }) => name).toSorted()).toEqual(
 			alive.map(({ name }) => name).toSorted(),
 		);

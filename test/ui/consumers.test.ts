@@ -37,15 +37,19 @@ describe("programs that depend on something, in Chromium", () => {
 		await agent.client.kv.put("app/web.json", '{"port":80}');
 		startTemplate("haproxy");
 		startTemplate("nginx");
+
 		// A script with a long poll, and a DNS client.
 		const url = `http://${agent.address}/v1/health/service/web?index=1000000&wait=10m`;
 		fetch(url, { headers: { "User-Agent": "deploy-script/1" }, signal: script.signal }).catch(() => undefined);
+
 		const dig = ["+short", `@${host}`, "-p", "8600", "web.service.consul"];
 		expect((await promisify(execFile)("dig", dig)).stdout).toBe("10.0.0.7\n");
+
 		await eventually("both templates are announced", async () => {
 			const found = await agent.client.consumers.of({ key: "app/web.json" });
 			return found.filter(({ Files: [file] }) => file?.State === "rendered").length === 2;
 		});
+
 		ui = await openBrowser(host);
 	});
 	afterAll(async () => {
@@ -141,6 +145,7 @@ describe("programs that depend on something, in Chromium", () => {
 				Summary: "",
 				Files: [],
 			};
+
 			await agent.client.consumers.announce({ ...tool, Routes: [shop, blog] });
 			await eventually("a report", async () => (await agent.client.consumers.tools()).some(({ Routes }) => Routes));
 			await page.getByRole("row").filter({ hasText: "blog.example.com" }).filter({ hasText: problem }).waitFor();
@@ -152,9 +157,11 @@ describe("programs that depend on something, in Chromium", () => {
 				.waitFor();
 			await page.getByRole("term").filter({ hasText: "To node-1" }).waitFor();
 			await page.getByRole("definition").filter({ hasText: "across the link from edge-1" }).waitFor();
+
 			expect(await page.getByRole("link", { name: "shop.example.com" }).getAttribute("href")).toBe(
 				"https://shop.example.com",
 			);
+
 			await page.getByRole("link", { name: "web-1" }).click();
 			await page.getByRole("definition").getByRole("link", { name: "shop.example.com" }).waitFor();
 			await page.goBack();
@@ -168,6 +175,7 @@ describe("programs that depend on something, in Chromium", () => {
 		] as const;
 		const tool = { Name: "disco-template", ID: "1", Host: "edge-1", Version: "", StartedAt: "", Summary: "" };
 		await agent.client.consumers.announce({ ...tool, Ready: false, Files: [], Routes: [], Problems });
+
 		const page = await ui.open("");
 		await page.getByRole("heading", { level: 1, name: "A balancer is not working" }).waitFor();
 		await page
@@ -177,6 +185,7 @@ describe("programs that depend on something, in Chromium", () => {
 		await page.getByText("stop the other program").waitFor();
 		await page.getByRole("navigation").getByRole("link", { name: "Routes" }).click();
 		await page.getByText("The balancer on edge-1: port 80 is in use <b>. What to do: stop").waitFor();
+
 		expect(await page.getByText("No routes exist").count()).toBe(0);
 		await ui.leave();
 	});

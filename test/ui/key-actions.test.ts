@@ -68,6 +68,7 @@ describe("actions for keys in Chromium", () => {
 			await button(page, "Format").click();
 			await button(page, "Save…").click();
 			await submit(page, "Save app/web.json", "Save");
+
 			expect(await textOf("app/web.json")).toBe('{\r\n  "id": 12345678901234567890,\r\n  "staff": 4\r\n}');
 			await page.getByText("app/web.json was saved.").waitFor();
 		},
@@ -78,17 +79,20 @@ describe("actions for keys in Chromium", () => {
 		await choose(page, "Move to…");
 		await dialog(page, "Move app/web.json").getByLabel("New name").fill("archive/");
 		await dialog(page, "Move app/web.json").getByRole("button", { name: "Continue" }).click();
+
 		const question = dialog(page, "Move app/web.json to archive/web.json");
 		await question.getByText("Creates 1 key").waitFor();
 		await question.getByText("Deletes 1 key").waitFor();
 		await submit(page, "Move app/web.json to archive/web.json", "Move");
 		await page.getByText("1 key created, 1 key deleted.").waitFor();
 		await button(page, "Edit").waitFor();
+
 		expect([await textOf("archive/web.json"), await textOf("app/web.json")]).toEqual([original, undefined]);
 		expect(await flagsOf("archive/web.json")).toBe(flags);
 		await button(page, "Undo").click();
 		await page.getByText("This key was deleted. Its last value was:").waitFor();
 		expect([await textOf("archive/web.json"), await textOf("app/web.json")]).toEqual([undefined, original]);
+
 		await ui.leave("404");
 	});
 
@@ -97,6 +101,7 @@ describe("actions for keys in Chromium", () => {
 		const row = page.getByRole("row", { name: /worker.yaml/ });
 		await row.waitFor();
 		expect(await page.content()).not.toContain("queue");
+
 		await row.getByRole("button", { name: "Show value" }).click();
 		await row.getByText("queue: mail").waitFor();
 		await page
@@ -104,6 +109,7 @@ describe("actions for keys in Chromium", () => {
 			.getByText(/bytes$/)
 			.click();
 		await page.getByRole("region", { name: "History" }).getByRole("listitem").first().waitFor();
+
 		expect(await page.content()).not.toMatch(/Workers|revision/);
 		await page.keyboard.press("v");
 		await page.getByText('"Workers"').waitFor();
@@ -143,12 +149,14 @@ describe("actions for keys in Chromium", () => {
 			await choose(page, "Upload a file");
 			await (await chosen).setFiles({ name, mimeType: "application/octet-stream", buffer: bytes });
 		};
+
 		const logo = Buffer.from([0xff, 0xd8, 0x00, 0x0d, 0x0a]);
 		await upload("logo.jpg", logo);
 		await dialog(page, "Upload logo.jpg").getByText("Writes 5 bytes to app/web.json.").waitFor();
 		await submit(page, "Upload logo.jpg", "Save");
 		await button(page, "Show value").click();
 		await page.getByText("This value is not text (UTF-8). It has 5 bytes.").waitFor();
+
 		expect((await agent.client.kv.raw("app/web.json")).value).toEqual(logo);
 		expect(await flagsOf("app/web.json")).toBe(flags);
 		await ui.leave();
@@ -160,6 +168,7 @@ describe("actions for keys in Chromium", () => {
 		const history = page.getByRole("region", { name: /^History/ });
 		await history.getByRole("listitem").nth(1).getByRole("button").click();
 		await button(page, "Restore this value…").click();
+
 		const title = await dialog(page, /^Restore an earlier/)
 			.getByRole("heading")
 			.textContent();
@@ -169,6 +178,7 @@ describe("actions for keys in Chromium", () => {
 		await submit(page, title ?? "", "Restore");
 		await page.getByRole("heading", { name: /^Change at/ }).waitFor({ state: "detached" });
 		await page.getByText(/^app\/web.json was restored\.$/).waitFor();
+
 		expect([await textOf("app/web.json"), await flagsOf("app/web.json")]).toEqual([original, flags]);
 		expect((await agent.client.kv.history("app/web.json")).value.at(-1)?.Note).toBe("it was right");
 		await ui.leave();
@@ -181,6 +191,7 @@ describe("actions for keys in Chromium", () => {
 		await button(page, "Undo last change…").click();
 		await submit(page, "Undo the last change to app/web.json", "Undo");
 		await page.getByText("The last change to app/web.json was undone.").waitFor();
+
 		expect([await textOf("app/web.json"), await textOf("app/new")]).toEqual([original, "new"]);
 		expect(await flagsOf("app/web.json")).toBe(flags);
 		await page.goto(`${ui.root}ui/dc1/kv/app/new`);
@@ -188,6 +199,7 @@ describe("actions for keys in Chromium", () => {
 		await dialog(page, "Undo the last change to app/new").getByText("Deletes the key").waitFor();
 		await submit(page, "Undo the last change to app/new", "Undo");
 		await page.getByText("This key was deleted. Its last value was:").waitFor();
+
 		expect([await textOf("app/web.json"), await textOf("app/new")]).toEqual([original, undefined]);
 		await ui.leave("404");
 	});
@@ -196,6 +208,7 @@ describe("actions for keys in Chromium", () => {
 		const name = (number: number) => `key-${String(number).padStart(4, "0")}`;
 		const entries = Array.from({ length: 1_200 }, (_, number) => ({ Key: name(number + 1), Value: "", Flags: 0 }));
 		await agent.client.kv.import(entries, { prefix: "long/" });
+
 		const page = await ui.open("dc1/kv/long/");
 		await page.getByText("The first 1,000 names are shown.").waitFor();
 		// The End key scrolls with an animation, and only as far as the page reached when it was last painted.
@@ -203,6 +216,7 @@ describe("actions for keys in Chromium", () => {
 		await scrollToEnd();
 		await page.getByText("The first 1,000 names are shown.").waitFor({ state: "detached" });
 		await scrollToEnd();
+
 		const last = page.getByRole("row", { name: new RegExp(name(1_200)) });
 		await last.waitFor();
 		await agent.client.kv.delete(`long/${name(1_200)}`);
@@ -248,12 +262,14 @@ describe("actions for keys in Chromium", () => {
 		const { SecretID: secret } = await agent.client.acl.createToken({ Policies: [{ Name: "read" }] }, root);
 		const page = await ui.open(`dc1/kv/app/web.json#token=${secret}`);
 		const refused = (name: string) => page.getByRole("button", { name, exact: true, disabled: true });
+
 		// Wait for this button, because it shifts "Edit" when the history arrives, and a forced click does not check what
 		// it hits.
 		await refused("Undo last change…").waitFor();
 		await refused("Edit").click({ force: true });
 		await page.getByText('This token needs key:write for "app/web.json".').waitFor();
 		expect(await editor(page).count()).toBe(0);
+
 		await button(page, "More").click();
 		for (const name of ["Move to…", "Delete…", "Upload a file"]) await refused(name).waitFor();
 		await expectAccessible(page);

@@ -81,21 +81,25 @@ describe("keys in Chromium", () => {
 			const note = `another port in ${view}`;
 			await button(page, "Edit").click();
 			await replaceWord(page, "80", "8080");
+
 			const theirs = original.replace("4", "8");
 			await agent.client.kv.put("app/web.json", theirs, { flags });
 			await button(page, "Merge both").click();
 			await button(page, "Save…").click();
+
 			const review = dialog(page, "Save app/web.json");
 			await review.getByRole("figure", { name: "Changed lines" }).getByText('+ "port" :8080,').waitFor();
 			await review.getByLabel("Note").fill(note);
 			await submit(page, "Save app/web.json", "Save");
 			expect(await textOf("app/web.json")).toBe(theirs.replace("80", "8080"));
+
 			const written = await index("app/web.json");
 			await button(page, "Undo").click();
 			await page.getByText("Undone.").waitFor();
 			expect(await textOf("app/web.json")).toBe(theirs);
 			expect(await index("app/web.json")).toBeGreaterThan(written);
 			expect((await agent.client.kv.get("app/web.json")).value?.Flags).toBe(flags);
+
 			await page.getByRole("listitem").filter({ hasText: note }).getByRole("button").click();
 			await page.getByRole("heading", { name: /^Change at/ }).waitFor();
 		},
@@ -115,12 +119,14 @@ describe("keys in Chromium", () => {
 			await dialog(page, "Save app/new.yaml")
 				.getByText(/^Line [23], column \d+: /)
 				.waitFor();
+
 			expect((await agent.client.kv.get("app/new.yaml")).value).toBeUndefined();
 			await expectAccessibleIfLong(page);
 			await savePicture(page, "mistake in a dialog");
 			await submit(page, "Save app/new.yaml", "Save anyway");
 			await page.getByText("app/new.yaml was saved.").waitFor();
 			expect(await textOf("app/new.yaml")).toBe("port: 80\nhosts: [a, b");
+
 			ignoreMissing();
 		},
 	);
@@ -181,6 +187,7 @@ describe("keys in Chromium", () => {
 		const press = async (...keys: readonly string[]) => {
 			for (const key of keys) await page.keyboard.press(key);
 		};
+
 		await page.getByRole("link", { name: "Keys", exact: true }).waitFor();
 		await goWithKeys(page, "k");
 		await page.getByRole("row", { name: /app/ }).waitFor();
@@ -197,6 +204,7 @@ describe("keys in Chromium", () => {
 		await dialog(page, "Save app/web.json").getByLabel("Note").focus();
 		await press("Enter");
 		await page.getByText("app/web.json was saved.").waitFor();
+
 		expect(await textOf("app/web.json")).toBe(original.replace("80", "8080"));
 		await ui.leave();
 	});
@@ -205,12 +213,14 @@ describe("keys in Chromium", () => {
 		const page = await ui.open("dc1/kv/test/");
 		await page.getByRole("checkbox", { name: "Select test/key-1" }).click();
 		await page.getByRole("checkbox", { name: "Select test/key-2" }).click();
+
 		const [download] = await Promise.all([page.waitForEvent("download"), button(page, "Export").first().click()]);
 		const file = await download.path();
 		await page.getByRole("group", { name: "Selection" }).getByRole("button", { name: "Delete…" }).click();
 		await submit(page, "Delete 2 entries", "Delete");
 		await page.getByText("2 keys deleted.").waitFor();
 		await page.getByText("This folder is empty.").waitFor();
+
 		expect(await listKeys("test/")).toEqual([]);
 		await button(page, "More").click();
 		const [chooser] = await Promise.all([page.waitForEvent("filechooser"), button(page, "Import").click()]);
@@ -224,10 +234,12 @@ describe("keys in Chromium", () => {
 			.getByRole("button", { name: "Import" })
 			.click();
 		await page.getByRole("row", { name: /key-1/ }).waitFor();
+
 		expect(await textOf("test/key-1")).toBe("other");
 		await button(page, "Undo").click();
 		await page.getByText("This folder is empty.").waitFor();
 		expect(await listKeys("test/")).toEqual([]);
+
 		await ui.leave();
 	});
 
@@ -244,6 +256,7 @@ describe("keys in Chromium", () => {
 		await savePicture(page, "both changed the same text");
 		await button(page, "Save…").click();
 		await submit(page, "Save app/web.json", "Save");
+
 		expect(await textOf("app/web.json")).toBe(original.replace("80", "8080"));
 		await ui.leave();
 	});
@@ -265,6 +278,7 @@ describe("keys in Chromium", () => {
 		await button(page, "Show value").click();
 		await page.getByText("000000  ff d8 41").waitFor();
 		expect(await button(page, "Edit").count()).toBe(0);
+
 		await page.getByRole("link", { name: "Keys", exact: true }).last().click();
 		await page.getByRole("row", { name: /odd/ }).getByRole("link").click();
 		await page

@@ -116,6 +116,7 @@ describe("services and nodes in Chromium", () => {
 		const page = await ui.open("dc1/services?tag=tag-db");
 		await row(page, /^Select db/).waitFor();
 		expect(await row(page, /web/).count()).toBe(0);
+
 		await page.getByRole("button", { name: "More filters" }).click();
 		await page.getByRole("combobox", { name: "Tag" }).selectOption("Any");
 		await page.keyboard.press("Escape");
@@ -143,6 +144,7 @@ describe("services and nodes in Chromium", () => {
 		await expectAccessibleIfLong(page);
 		await savePicture(page, "removed service");
 		await ui.leave();
+
 		const missing = await ui.open("dc1/nodes/none");
 		await missing.getByText("This node does not exist").waitFor();
 		await expectAccessibleIfLong(missing);
@@ -157,13 +159,16 @@ describe("services and nodes in Chromium", () => {
 		const LostServers = [
 			{ ID: "3", Name: "fra-3", Address: "10.0.0.13:8300", Removed, Services: ["cron", "db"], Instances: 2 },
 		];
+
 		await ui.page.route(/autopilot\/state/, async (route) => {
 			await route.fulfill({ json: { ...(await agent.client.operator.autopilotState()), LostServers } });
 		});
+
 		await ui.page.route(/disco\/verdict/, async (route) => {
 			const { value: summaries } = await agent.client.summaries.briefServices();
 			await route.fulfill({ json: buildVerdict({ ...healthy, summaries, lostServers: LostServers }, Date.now()) });
 		});
+
 		const page = await ui.open("");
 		await page.getByRole("heading", { name: "A server is lost, and a service is down" }).waitFor();
 		await row(
@@ -207,19 +212,23 @@ describe("services and nodes in Chromium", () => {
 		const table = page.getByRole("table");
 		await row(page, /^Select many-1 /).waitFor();
 		expect(Number(await table.getAttribute("aria-rowcount"))).toBeGreaterThan(5_000);
+
 		const drawnMax = 100;
 		// The table has 100 rows until it has been painted and measured.
 		await eventually("only the rows near the window", async () => (await page.getByRole("row").count()) < drawnMax);
 		await page.evaluate("scrollTo(0, document.documentElement.scrollHeight)");
 		await row(page, /^Select web /).waitFor();
 		expect(await page.getByRole("row").count()).toBeLessThan(drawnMax);
+
 		let changes = 0;
 		const changing = new AbortController();
+
 		const changed = (async () => {
 			for (; !changing.signal.aborted; changes++) {
 				await register(`many-${changes + 2}`, "critical", "gone", `many-${changes + 2}`);
 			}
 		})();
+
 		await filter(page).fill("payments");
 		await row(page, /^Select payments/).waitFor();
 		await page.getByText("Showing 1 of").waitFor();
@@ -231,6 +240,7 @@ describe("services and nodes in Chromium", () => {
 		await row(page, /many-\d+ .*1 of 2 healthy/)
 			.first()
 			.waitFor();
+
 		expect(changes).toBeGreaterThan(0);
 		await ui.leave();
 	});

@@ -63,9 +63,11 @@ describe("actions for other nodes in Chromium", () => {
 		dir = mkdtempSync(join(tmpdir(), "disco-ui-"));
 		agent = await startDevAgent(discoWords, host, ["-node", "server-1"]);
 		await agent.client.agent.registerService({ ID: "web-1", Name: "web", Port: 8080 });
+
 		const services = ["web-2", "web-3"].map((id) => ({ ID: id, Name: "web", Port: 8080 }));
 		other = await startClient("node-7", otherHost, services);
 		dying = await startClient("node-9", dyingHost, [{ Name: "orders" }, { Name: "mail" }, { Name: "search" }]);
+
 		// An agent accepts services before it has joined, and dialogs count the instances only once.
 		await eventually("all instances in the catalog", async () => {
 			const names = ["web", "orders", "mail", "search"];
@@ -73,6 +75,7 @@ describe("actions for other nodes in Chromium", () => {
 			const instances = found.flatMap(({ value }) => value);
 			return instances.filter(({ Checks }) => Checks.some(({ CheckID }) => CheckID === "serfHealth")).length === 6;
 		});
+
 		ui = await openBrowser(host);
 	});
 	afterAll(async () => {
@@ -96,6 +99,7 @@ describe("actions for other nodes in Chromium", () => {
 			await savePicture(page, `maintenance ${name}`);
 			await button(page, "Start maintenance").click();
 			await eventually("web-3 to leave", async () => !(await passing()).includes("web-3"));
+
 			const { value: checks } = await agent.client.health.checks("web");
 			expect(checks.map(({ Notes: notes }) => notes)).toContain("kernel update");
 			await page.getByRole("row", { name: /^In maintenance web-3/ }).waitFor();
@@ -132,22 +136,26 @@ describe("actions for other nodes in Chromium", () => {
 		const page = await ui.open("dc1/nodes/node-9");
 		await button(page, "Maintenance…").waitFor();
 		expect(await button(page, "Remove…").count()).toBe(0);
+
 		await page.getByRole("row", { name: /^Healthy Agent/ }).waitFor();
 		await button(page, "Maintenance…").click();
 		const effects = page.getByRole("dialog").getByRole("listitem");
 		await effects.first().waitFor();
+
 		// The most affected services come first.
 		expect(await effects.allInnerTexts()).toEqual(
 			[/No instances of orders/, /No instances of search/, /1 of 2 instances of mail/].map((text) =>
 				expect.stringMatching(text),
 			),
 		);
+
 		await button(page, "Cancel").click();
 		await agent.client.agent.deregisterService("mail");
 		await dying.stop("SIGKILL");
 		await button(page, "Remove…").click();
 		await button(page, "Remove").click();
 		await page.getByText("node-9 was removed").waitFor();
+
 		const { value: services } = await agent.client.catalog.services();
 		expect(Object.keys(services).sort()).toEqual(["consul", "web"]);
 		await ui.leave();
@@ -159,15 +167,18 @@ describe("actions for other nodes in Chromium", () => {
 			const { value: checks } = await agent.client.health.node("node-7");
 			return checks.some(({ CheckID: id, Notes: notes }) => id === "_node_maintenance" && notes === "new disk");
 		};
+
 		await page.getByRole("checkbox", { name: "Select node-7" }).check();
 		await button(page, "Maintenance…").click();
 		await page.getByRole("dialog").getByLabel("Reason").fill("new disk");
 		await button(page, "Start maintenance").click();
 		await button(page, "Undo").waitFor();
 		expect(await isMaintained()).toBe(true);
+
 		await button(page, "Undo").click();
 		await page.getByText("Undone.").waitFor();
 		expect(await isMaintained()).toBe(false);
+
 		await ui.leave();
 	});
 
@@ -179,6 +190,7 @@ describe("actions for other nodes in Chromium", () => {
 			const { client } = agent;
 			const session = await client.session.create({ Name: "deploy of anna", Node: "node-7", TTL: "60s" });
 			await client.kv.put("locks/deploy", "version 7", { acquire: session });
+
 			const row = page.getByRole("row", { name: /^locks\/deploy/ });
 			await row.getByText("deploy of anna").waitFor();
 			await row.getByRole("link", { name: "node-7" }).waitFor();
@@ -189,9 +201,11 @@ describe("actions for other nodes in Chromium", () => {
 			await savePicture(page, `release ${name}`);
 			await button(page, "Release").click();
 			await page.getByText("locks/deploy is free").waitFor();
+
 			const { value: lock } = await client.kv.get("locks/deploy");
 			expect(lock?.Session).toBeUndefined();
 			expect(lock && kvText(lock)).toBe("version 7");
+
 			await button(page, "Destroy session deploy of anna").click();
 			await button(page, "Destroy").click();
 			await page.getByText("The session deploy of anna has ended.").waitFor();
@@ -208,12 +222,14 @@ describe("actions for other nodes in Chromium", () => {
 		await button(page, "Drain web-2@node-7").click();
 		await button(page, "Drain").click();
 		await page.getByText("web-2@node-7 gets no new clients").waitFor();
+
 		const { value: checks } = await agent.client.health.checks("web");
 		expect(checks.map(({ Notes: notes }) => notes)).toEqual([expect.stringMatching(/^draining until /)]);
 		await button(page, "Deregister web-2@node-7").click();
 		await page.getByRole("dialog").getByText("Removes web-2@node-7 and its checks from the agent on node-7").waitFor();
 		await button(page, "Deregister").click();
 		await page.getByText("web-2@node-7 was deregistered").waitFor();
+
 		const { value: instances } = await agent.client.catalog.service("web");
 		expect(instances.map(({ ServiceID: id }) => id).sort()).toEqual(["web-1", "web-3"]);
 		await ui.leave();

@@ -93,6 +93,7 @@ describe("the frame of the web UI in Chromium", () => {
 			await page.getByRole("status", { includeHidden: true }).getByText("Live from").waitFor({ state: "attached" });
 			await page.getByRole("alert").waitFor({ state: "detached" });
 			await page.getByRole("row", { name: "web" }).waitFor();
+
 			expect(await filter.inputValue()).toBe("we");
 			// The browser reports the requests that failed meanwhile.
 			ui.problems.push(...ui.problems.splice(0).filter((text) => !text.includes("Failed to load resource")));
@@ -123,6 +124,7 @@ describe("the frame of the web UI in Chromium", () => {
 			await page.getByRole("dialog").getByRole("button", { name: "Save", exact: true }).waitFor();
 			await page.keyboard.press("Enter");
 			await page.getByText("app/web.json was saved.").waitFor();
+
 			expect(String((await agent.client.kv.raw("app/web.json")).value)).toBe('{ "port": 81 }');
 			await agent.client.kv.put("app/web.json", value);
 		},
@@ -160,6 +162,7 @@ describe("the frame of the web UI in Chromium", () => {
 		agent = await startDevAgent(discoWords, host, options);
 		await prepare();
 		await page.getByRole("button", { name: "Reload now" }).waitFor();
+
 		const loaded = page.waitForEvent("load");
 		await page.evaluate(`
 			Object.defineProperty(document, "hidden", { value: true });
@@ -178,12 +181,14 @@ describe("the frame of the web UI in Chromium", () => {
 				Object.defineProperty(document, "hidden", { value: ${isHidden}, configurable: true });
 				document.dispatchEvent(new Event("visibilitychange"));
 			`);
+
 		// Playwright's own clock would stay fixed for the later tests in this tab.
 		const setHour = (hour: number) =>
 			page.evaluate(
 				`globalThis.RealDate ??= Date; globalThis.Date = class extends RealDate { constructor(...given) { super(...(given.length > 0 ? given : [2030, 0, 1, ${hour}])); } }; undefined`,
 			);
 		await setHour(1);
+
 		const closed = page.waitForEvent("requestfailed");
 		await hide(true);
 		await closed;
@@ -210,6 +215,7 @@ describe("the frame of the web UI in Chromium", () => {
 	it("gives the search the focus before the next key arrives, also right after it was closed", async () => {
 		const page = await ui.open("dc1/services");
 		await page.getByRole("heading", { name: "Services" }).waitFor();
+
 		const roles = await page.evaluate(`(async () => {
 			const roles = [];
 			for (let round = 0; round < 2; round++) {
@@ -221,6 +227,7 @@ describe("the frame of the web UI in Chromium", () => {
 			}
 			return roles;
 		})()`);
+
 		expect(roles).toEqual(["combobox", "combobox"]);
 		await ui.leave();
 	});

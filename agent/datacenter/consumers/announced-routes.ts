@@ -56,7 +56,10 @@ export const routeBody = objectOf(
  * Converts a route from an announcement into a report, with defaults for missing fields. An unknown state counts as
  * unhealthy. `truncate` shortens strings that are too long.
  */
-export function toRouteReport(given: ReturnType<typeof routeBody>, truncate: (text: string | undefined) => string): RouteReport {
+export function toRouteReport(
+	given: ReturnType<typeof routeBody>,
+	truncate: (text: string | undefined) => string,
+): RouteReport {
 	const { Certificate: certificate } = given;
 	const source = (["file", "local", "acme"] as const).find((each) => each === certificate?.Source) ?? "";
 	const cause = routeCauses.find((each) => each === given.Cause);

@@ -138,5 +138,10 @@ export function parseTrafficQuestion(
 	if (Probe !== undefined && View !== "counts")
 		throw new DiscoError("JSON_FIELD_INVALID", "Invalid value for view; probe requires the counts view");
 
-	return { Routes: Routes.map(truncateText), Services: Services.map(truncateText), View, ...(Probe !== undefined && { Probe }) };
+	return {
+		Routes: Routes.map(truncateText),
+		Services: Services.map(truncateText),
+		View,
+		...(Probe !== undefined && { Probe }),
+	};
 }

@@ -13,9 +13,16 @@ import {
 	type StateStore,
 } from "../../state/index.ts";
 import type { CommitTimes } from "./commit-times.ts";
-import { type ConsumerReport, clockDifference, decodeReport, encodeRenewal, type SeenClient, shiftChanges } from "./report.ts";
+import {
+	type ConsumerReport,
+	clockDifference,
+	decodeReport,
+	encodeRenewal,
+	type SeenClient,
+	shiftChanges,
+} from "./report.ts";
 import { RequestRelay } from "./request-relay.ts";
-import { type ReportedChange, buildTrace } from "./traces.ts";
+import { buildTrace, type ReportedChange } from "./traces.ts";
 
 /** A report is valid for this long. Agents resend it every 30 s. */
 const reportKeptMs = 90_000;
@@ -67,7 +74,9 @@ export function consumerEndpoints(server: Server, deps: ConsumerDependencies): C
 	}
 
 	function balancerNodes(): readonly string[] {
-		return currentReports().flatMap(({ Node, Tools }) => (Tools.some(({ Routes }) => Routes !== undefined) ? Node : []));
+		return currentReports().flatMap(({ Node, Tools }) =>
+			Tools.some(({ Routes }) => Routes !== undefined) ? Node : [],
+		);
 	}
 
 	function requireRoom(node: string, encoded: string): void {
@@ -204,7 +213,11 @@ interface ConsumerContext {
 	readonly owners: Owners;
 }
 
-function toConsumer(client: SeenClient, { Node, Tools }: ConsumerReport, { subject, agent, owners }: ConsumerContext): Consumer {
+function toConsumer(
+	client: SeenClient,
+	{ Node, Tools }: ConsumerReport,
+	{ subject, agent, owners }: ConsumerContext,
+): Consumer {
 	const { Use: _, SinceMs: sinceMs, LastSeenMs: lastSeenMs, ...fields } = client;
 	const isLocal = isLoopback(client.Address) || client.Address === agent?.address;
 	const tool = Tools.find(({ ID, Name }) => ID !== "" && ID === client.ClientID && Name === client.Client);

@@ -45,6 +45,7 @@ it("keeps a client between two requests, and forgets it later", async () => {
 	await clock.advanceAsync(30_000);
 	log.prune();
 	log.recordWatch(watching)();
+
 	expect(log.report().Clients).toMatchObject([{ Client: "curl/8", LastSeenMs: clock.nowMs() }]);
 	const { version } = log;
 	await clock.advanceAsync(61_000);
@@ -62,15 +63,18 @@ it("moves the times of a tool on another machine to its own clock", () => {
 	const startOf = () => log.report().Tools[0]?.Changes?.[0]?.Steps[0]?.StartUs;
 	const announce = (sentMs: number, address: string) =>
 		log.recordAnnouncement({ ...tool, Changes: [change], Clock: sentMs }, address);
+
 	announce(7_000, "10.0.0.9");
 	expect(startOf()).toBe((nowMs - 2_000) * 1000);
 	// This announcement was delayed more, so the previous estimate of the clock offset is kept.
 	clock.advance(50);
 	announce(7_010, "10.0.0.9");
 	expect(startOf()).toBe((nowMs - 2_000 + 1) * 1000);
+
 	// The tool's clock was set back by two seconds.
 	announce(5_050, "10.0.0.9");
 	expect(startOf()).toBe(nowMs * 1000);
+
 	announce(7_000, "127.0.0.1");
 	expect(startOf()).toBe(5_000_000);
 });
@@ -92,12 +96,14 @@ it("records a DNS client once in ten seconds, and forgets the one that was not s
 	const look = (name: string) => log.recordLookup({ Kind: "service", Name: name }, name, "10.0.0.9");
 	look("a");
 	look("a");
+
 	expect(log.period.left).toBe(left - 1);
 	for (let count = 1; count < left; count++) look(`b${count}`);
 	await clock.advanceAsync(10_000);
 	log.prune();
 	look("a");
 	look("c");
+
 	const names = log.report().Clients.map(({ Request: request }) => request);
 	expect(names).toHaveLength(left);
 	expect(names.slice(-2)).toEqual(["a", "c"]);
@@ -132,11 +138,13 @@ it("shows the service at a client's address, and the files that a tool makes fro
 	});
 	log.recordAnnouncement(tool, "127.0.0.1");
 	await endpoints.consumers.report("n1", JSON.stringify(log.report()), write);
+
 	const users = await endpoints.consumers.list({ Kind: "service", Name: "web" }, read);
 	expect(users.value).toMatchObject([{ Client: "curl/8", Host: "n2", Node: "n1", Service: "shop" }]);
 	const readers = await endpoints.consumers.list({ Kind: "key", Name: "app/web.json" }, read);
 	expect(readers.value).toMatchObject([{ Host: "lb-1", Files: [{ Destination: "/etc/a" }] }]);
 	expect((await endpoints.consumers.tools(read)).value).toMatchObject([{ Name: "disco-template", Node: "n1" }]);
+
 	await clock.advanceAsync(91_000);
 	expect((await endpoints.consumers.list({ Kind: "service", Name: "web" }, read)).value).toEqual([]);
 });
@@ -151,11 +159,13 @@ it("limits traces only after other changes are left out", async () => {
 			}),
 			write,
 		);
+
 	await register("passing");
 	const untilMs = clock.nowMs() + 1;
 	await clock.advanceAsync(1_000);
 	await register("critical");
 	await endpoints.catalog.register(registration("n1", { service: serviceContent("db") }), write);
+
 	const traces = async (question: { readonly service?: string; readonly untilMs?: number }) =>
 		(await endpoints.consumers.traces({ ...question, limit: 1 }, read)).value.map(({ Service }) => Service);
 	// The most recent change is to the node's check.
@@ -168,6 +178,7 @@ it("passes problems, causes and warnings on, keeps the clients after a report wi
 	const log = new ConsumerLog(clock, "n1");
 	log.recordWatch(watching);
 	await endpoints.consumers.report("n1", JSON.stringify(log.report()), write);
+
 	const state = {
 		Problems: [{ Code: "of-a-newer-tool", Text: "why", Advice: "do" }],
 		Routes: [{ Address: "a.test", Cause: "invalid", Warnings: ["no effect"] }],
@@ -177,6 +188,7 @@ it("passes problems, causes and warnings on, keeps the clients after a report wi
 		JSON.stringify({ Tools: [{ ...tool, ...state }], ToolsValidMs: 6_000 }),
 		write,
 	);
+
 	expect((await endpoints.consumers.tools(read)).value).toMatchObject([state]);
 	await clock.advanceAsync(7_000);
 	expect((await endpoints.consumers.tools(read)).value).toEqual([]);

@@ -282,7 +282,9 @@ const messageMsMax = 1_000;
 export function clockDifference(previousMs: number | undefined, sentMs: number | undefined, nowMs: number): number {
 	if (sentMs === undefined) return 0;
 	const measuredMs = nowMs - sentMs;
-	return previousMs === undefined || measuredMs - previousMs > messageMsMax ? measuredMs : Math.min(measuredMs, previousMs + driftMs);
+	return previousMs === undefined || measuredMs - previousMs > messageMsMax
+		? measuredMs
+		: Math.min(measuredMs, previousMs + driftMs);
 }
 
 /** Shifts the times of changes by the difference between two clocks. */

@@ -13,12 +13,14 @@ it("merges the responses by time, lists unresponsive balancers, and keeps their 
 	const read = relay.read({ ...all, After: "a-3.c-9" }, ["a", "old"]);
 	const questions = await Promise.all(turns);
 	expect(questions).toMatchObject([{ After: 3 }, { After: -1 }, { After: 9 }]);
+
 	for (const [Balancer, Time] of Object.entries({ a: "2", b: "1" }))
 		void relay.turn(
 			Balancer,
 			toBalancerTurn({ Balancer, Question: questions[0]?.ID ?? 0, Log: { Last: 4, Requests: [{ Time }] } }),
 			waits,
 		);
+
 	clock.advance(3_000);
 	expect(await read).toMatchObject({
 		Requests: [{ Node: "b" }, { Node: "a" }],

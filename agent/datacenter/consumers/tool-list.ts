@@ -126,9 +126,12 @@ export class ToolList {
 	 */
 	#makeRoom(owner: string): boolean {
 		const keysByOwner = new Map<string, string[]>();
-		for (const [key, entry] of this.#entries) keysByOwner.set(entry.owner, [...(keysByOwner.get(entry.owner) ?? []), key]);
+		for (const [key, entry] of this.#entries)
+			keysByOwner.set(entry.owner, [...(keysByOwner.get(entry.owner) ?? []), key]);
 		const [largestGroup = []] = [...keysByOwner.values()].sort((a, b) => b.length - a.length);
-		return largestGroup.length > (keysByOwner.get(owner)?.length ?? 0) + 1 && this.#entries.delete(largestGroup.at(-1) ?? "");
+		return (
+			largestGroup.length > (keysByOwner.get(owner)?.length ?? 0) + 1 && this.#entries.delete(largestGroup.at(-1) ?? "")
+		);
 	}
 }
 
@@ -138,7 +141,10 @@ function detectRole({ Name, Routes }: Tool): Entry["role"] {
 }
 
 /** Returns what is still known about a tool that has stopped reporting. */
-function toSilentTool({ Name, ID, Host, Version, StartedAt, Node, Address }: Tool, role: NonNullable<Entry["role"]>): Tool {
+function toSilentTool(
+	{ Name, ID, Host, Version, StartedAt, Node, Address }: Tool,
+	role: NonNullable<Entry["role"]>,
+): Tool {
 	const text = `the ${role} has stopped reporting`;
 	const advice = `start it again; its log says why it exited. If you stopped it on purpose, this warning clears after ${silentKeptMs / 60_000} minutes`;
 

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import type { ToolChange } from "../../../lib/api/index.ts";
 import type { ChangeRecord } from "../../state/index.ts";
 import { CommitTimes } from "./commit-times.ts";
-import { type ReportedChange, buildTrace } from "./traces.ts";
+import { buildTrace, type ReportedChange } from "./traces.ts";
 
 const startMs = 1_800_000_000_000;
 const commits = new CommitTimes();

@@ -45,7 +45,10 @@ export function buildTrace(
 		const toolSteps = toTimedSteps(tool, change);
 		const receivedMs = toolSteps[0]?.startMs ?? 0;
 		const startMs = Math.min(committed.endMs, receivedMs);
-		steps.push({ ...programFields(tool), Name: "watch", Target: change.Target, startMs, endMs: receivedMs }, ...toolSteps);
+		steps.push(
+			{ ...programFields(tool), Name: "watch", Target: change.Target, startMs, endMs: receivedMs },
+			...toolSteps,
+		);
 	}
 
 	const startMs = Math.min(committed.startMs, ...steps.map((step) => step.startMs));

@@ -1,6 +1,6 @@
 import type { BriefNodeSummary, HealthState } from "../../../lib/api/index.ts";
 import type { CheckRecord, NodeInfoRecord } from "../../state/index.ts";
-import { changedAt, nodeState, failureReason } from "./health.ts";
+import { changedAt, failureReason, nodeState } from "./health.ts";
 
 /** Summarizes a node for disco's own pages. */
 export function summarizeNode(

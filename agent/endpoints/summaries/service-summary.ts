@@ -2,7 +2,7 @@ import { type BriefServiceSummary, type ServiceSummary, stateOfService } from ".
 import { forEachInSteps, type Steps } from "../../../lib/async/steps.ts";
 import { compareUtf8 } from "../../../lib/json/index.ts";
 import type { CheckRecord, InstanceRecord } from "../../state/index.ts";
-import { changedAt, instanceState, failureReason, worseCheck } from "./health.ts";
+import { changedAt, failureReason, instanceState, worseCheck } from "./health.ts";
 
 /** The metadata key under which tools such as Nomad identify themselves. */
 const sourceKey = "external-source";

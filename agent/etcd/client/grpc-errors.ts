@@ -36,7 +36,10 @@ export function isLoginUnneeded(error: unknown): boolean {
 export function isMemberFailure(error: unknown): boolean {
 	const { code, details } = parseGrpcError(error);
 	return (
-		details.includes(learnerText) || code === status.UNAVAILABLE || code === status.DEADLINE_EXCEEDED || code === undefined
+		details.includes(learnerText) ||
+		code === status.UNAVAILABLE ||
+		code === status.DEADLINE_EXCEEDED ||
+		code === undefined
 	);
 }
 

@@ -272,7 +272,8 @@ export class MemoryEtcd {
 
 		const revision = this.#revision + 1;
 		const changes: KeyChange[] = [];
-		for (const key of this.keys()) if (this.#getAtRevision(key, revision)?.lease === id) this.#delete(key, revision, changes);
+		for (const key of this.keys())
+			if (this.#getAtRevision(key, revision)?.lease === id) this.#delete(key, revision, changes);
 		if (changes.length > 0) this.#commit(revision, changes);
 	}
 

@@ -9,6 +9,7 @@ it("resends a query to members that have not replied after half of its timeout",
 	const clock = new FakeClock();
 	const asked: QueryOptions[] = [];
 	const warnings: string[] = [];
+
 	const queries = new InternalQueries({
 		members: () => ["n1", "n2", "n3"].map((name) => ({ name, status: "alive" })),
 		ask: async (_: string, __: Uint8Array, options: QueryOptions) => {
@@ -22,9 +23,11 @@ it("resends a query to members that have not replied after half of its timeout",
 		clock,
 		logger: { warn: (text: string) => void warnings.push(text) },
 	} as unknown as InternalQueryDependencies);
+
 	const report = queries.keys("list-keys", undefined, {});
 	await clock.advanceAsync(timeoutMs / 2);
 	expect(asked.map(({ nodes }) => nodes)).toEqual([undefined, ["n2", "n3"]]);
+
 	await clock.advanceAsync(timeoutMs / 2);
 	expect(await report).toMatchObject({ memberCount: 3, responseCount: 2 });
 	expect(warnings).toEqual(["no response to _serf_list-keys from n3"]);

@@ -6,13 +6,13 @@ import { addressBytes, hostFromBytes } from "../swim/pool-node.ts";
 import type { Keyring } from "../wire/keyring.ts";
 import { conflictResponse, serfType } from "../wire/serf-messages.ts";
 import {
-	handleKeyQuery,
+	buildKeyReport,
 	encodeKeyRequest,
+	handleKeyQuery,
 	internalPrefix,
 	isKeyOperation,
 	type KeyOperation,
 	type KeyReport,
-	buildKeyReport,
 } from "./key-queries.ts";
 import type { Member, MemberStatus, QueryReceived } from "./member.ts";
 import type { QueryOptions, QueryReply, QueryResult } from "./query.ts";
@@ -111,7 +111,8 @@ export class InternalQueries {
 			retryTimer.cancel();
 		}
 
-		if (missing.size > 0) logger.warn(`no response to ${name} from ${[...missing].slice(0, retriedMembersMax).join(", ")}`);
+		if (missing.size > 0)
+			logger.warn(`no response to ${name} from ${[...missing].slice(0, retriedMembersMax).join(", ")}`);
 		return buildKeyReport(expected.length, [...replies.values()]);
 	}
 

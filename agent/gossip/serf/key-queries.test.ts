@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { keyReference } from "../../../lib/crypto/index.ts";
 import { Keyring } from "../wire/keyring.ts";
-import { handleKeyQuery, encodeKeyRequest, type KeyOperation, buildKeyReport } from "./key-queries.ts";
+import { buildKeyReport, encodeKeyRequest, handleKeyQuery, type KeyOperation } from "./key-queries.ts";
 
 const [oldKey, newKey] = [new Uint8Array(32).fill(1), new Uint8Array(32).fill(2)];
 const reference = keyReference(newKey);

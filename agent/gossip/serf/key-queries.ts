@@ -68,7 +68,8 @@ export async function handleKeyQuery(
 		const given = Key ?? new Uint8Array();
 		const key = (isKeyReference(given) ? keyring.withReference(given) : undefined) ?? given;
 
-		if (operation === "install-key" && isKeyReference(key)) keyring.installSecret(await fetchReferencedKey(key, deps.fetchKey));
+		if (operation === "install-key" && isKeyReference(key))
+			keyring.installSecret(await fetchReferencedKey(key, deps.fetchKey));
 		else if (operation === "install-key") keyring.install(key);
 		else if (operation === "use-key") keyring.use(key);
 		else keyring.remove(key);

@@ -18,6 +18,7 @@ beforeEach(() => {
 	lamport = new LamportClock();
 	events = [];
 	refuted = 0;
+
 	table = new MemberTable({
 		self: "own",
 		directory: new NodeDirectory(),

@@ -19,13 +19,13 @@ import { EventRing } from "./event-ring.ts";
 import { LamportClock } from "./lamport-clock.ts";
 import type { Member, QueryReceived, SerfEvent } from "./member.ts";
 import {
-	type QuerySender,
 	defaultQueryTimeoutMs,
 	encodeFilters,
 	OpenQuery,
 	passesFilters,
 	type QueryOptions,
 	type QueryResult,
+	type QuerySender,
 } from "./query.ts";
 import type { SerfSettings } from "./settings.ts";
 
@@ -149,7 +149,8 @@ export class Messenger {
 
 		const shouldRebroadcast = (received.Flags & queryFlag.noBroadcast) === 0;
 		const host = hostFromBytes(received.Addr);
-		if (host === undefined || !passesFilters(received.Filters, { name, tags: tags() }, matches)) return shouldRebroadcast;
+		if (host === undefined || !passesFilters(received.Filters, { name, tags: tags() }, matches))
+			return shouldRebroadcast;
 
 		const sender = {
 			address: { host, port: received.Port },
@@ -157,7 +158,8 @@ export class Messenger {
 			relayFactor: received.RelayFactor,
 		};
 		const reply = { LTime: received.LTime, ID: received.ID, From: name };
-		if ((received.Flags & queryFlag.ack) !== 0) this.#respond({ ...reply, Flags: queryFlag.ack, Payload: null }, sender);
+		if ((received.Flags & queryFlag.ack) !== 0)
+			this.#respond({ ...reply, Flags: queryFlag.ack, Payload: null }, sender);
 
 		const event = this.#createQueryEvent(received, (payload) => {
 			this.#respond({ ...reply, Flags: 0, Payload: orNil(payload) }, sender);

@@ -322,11 +322,16 @@ export class Serf {
 		};
 
 		const type = message[0];
-		if (type === serfType.join) handleAndRebroadcast(joinIntent, this.#intents, (value) => this.#table.joinIntent(value));
+		if (type === serfType.join)
+			handleAndRebroadcast(joinIntent, this.#intents, (value) => this.#table.joinIntent(value));
 		else if (type === serfType.leave)
-			handleAndRebroadcast(leaveIntent, this.#intents, (value) => this.#table.leaveIntent(value, this.#state !== "alive"));
-		else if (type === serfType.userEvent) handleAndRebroadcast(userEvent, this.#events, (value) => messenger.receiveEvent(value));
-		else if (type === serfType.query) handleAndRebroadcast(query, this.#queries, (value) => messenger.receiveQuery(value));
+			handleAndRebroadcast(leaveIntent, this.#intents, (value) =>
+				this.#table.leaveIntent(value, this.#state !== "alive"),
+			);
+		else if (type === serfType.userEvent)
+			handleAndRebroadcast(userEvent, this.#events, (value) => messenger.receiveEvent(value));
+		else if (type === serfType.query)
+			handleAndRebroadcast(query, this.#queries, (value) => messenger.receiveQuery(value));
 		else if (type === serfType.queryResponse) messenger.receiveResponse(decode(queryResponse, message, 1));
 		else if (type === serfType.relay) {
 			const { to, bodyOffset } = readRelay(message);

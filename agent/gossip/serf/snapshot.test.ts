@@ -43,11 +43,13 @@ it("reads what serf writes, and passes over the rest", async () => {
 		].join("\n"),
 	);
 	const snapshot = await open();
+
 	expect(snapshot.members).toEqual([
 		{ name: "s1", address: { host: "10.0.0.1", port: 7946 } },
 		{ name: "with blank", address: { host: "fd00::1", port: 8301 } },
 	]);
 	expect(snapshot.clocks).toEqual({ clock: 12, eventClock: 7, queryClock: 2 });
+
 	await snapshot.close();
 });
 
@@ -58,15 +60,19 @@ it("writes what happens within half a second, and the clocks as what was last se
 	snapshot.onEvent({ kind: "join", member: member("b", "fd00::2") });
 	snapshot.onEvent({ kind: "failed", member: member("a", "10.0.0.1") });
 	await clock.advanceAsync(500);
+
 	expect(await text()).toBe(
 		"alive: a 10.0.0.1:7946\nalive: b [fd00::2]:7946\nnot-alive: a\nclock: 4\nevent-clock: 2\n",
 	);
+
 	clocks.queryClock = 9;
 	await snapshot.close();
 	expect(await text()).toMatch(/query-clock: 8\n$/);
+
 	const again = await open();
 	expect(again.members.map(({ name }) => name)).toEqual(["b"]);
 	expect(again.clocks).toEqual({ clock: 4, eventClock: 2, queryClock: 8 });
+
 	await again.close();
 });
 
@@ -108,6 +114,7 @@ it.each(["append", "write"] as const)("is whole again after the disk was full (%
 	disk.injectErrors(undefined);
 	snapshot.onEvent({ kind: "join", member: member("b", "10.0.0.2") });
 	await clock.advanceAsync(500);
+
 	expect((await text()).match(/^alive: \w/gm)).toEqual(["alive: a", "alive: b"]);
 	disk.injectErrors(() => new DiscoError("ENOSPC", "no space left"));
 	await snapshot.leave();

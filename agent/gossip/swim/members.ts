@@ -335,7 +335,9 @@ function toRemoteNode(message: Alive, status: PoolNode["status"]): RemoteNode | 
 
 /** Returns the nodes of a push/pull, skipping those with invalid fields. */
 export function toRemoteNodes(states: readonly NodeState[]): readonly RemoteNode[] {
-	return states.flatMap((state) => toRemoteNode({ ...state, Node: state.Name }, statusFromWire(state.State) ?? "dead") ?? []);
+	return states.flatMap(
+		(state) => toRemoteNode({ ...state, Node: state.Name }, statusFromWire(state.State) ?? "dead") ?? [],
+	);
 }
 
 function areValidVersions(versions: Uint8Array): boolean {

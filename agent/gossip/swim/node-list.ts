@@ -1,6 +1,6 @@
 import type { Random } from "../../../lib/env/index.ts";
 import { type Announcement, makeRoom, type NodeDirectory, withRoom } from "./node-directory.ts";
-import { isGone, type NodeStatus, type PoolNode, statusToWire, statusFromWire } from "./pool-node.ts";
+import { isGone, type NodeStatus, type PoolNode, statusFromWire, statusToWire } from "./pool-node.ts";
 
 /**
  * One member's view of the nodes, in columns indexed by node number. It takes about 18 bytes per node, plus a
@@ -130,7 +130,10 @@ export class NodeList {
 	 * Returns the next node to probe. After each round, the nodes for which `shouldForget` is true are removed and the
 	 * order is shuffled.
 	 */
-	nextToProbe(shouldProbe: (node: PoolNode) => boolean, shouldForget: (node: PoolNode) => boolean): PoolNode | undefined {
+	nextToProbe(
+		shouldProbe: (node: PoolNode) => boolean,
+		shouldForget: (node: PoolNode) => boolean,
+	): PoolNode | undefined {
 		for (let checked = 0; checked <= this.#size; checked++) {
 			if (this.#probeIndex >= this.#size) {
 				this.#forget(shouldForget);

@@ -228,7 +228,10 @@ export class Prober {
 	}
 
 	/** Registers the handlers for a new ping and returns its sequence number. */
-	#expectAck(timeoutMs: number, handlers: Pick<PendingPing, "onAck" | "onNack"> & { readonly onTimeout: () => void }): number {
+	#expectAck(
+		timeoutMs: number,
+		handlers: Pick<PendingPing, "onAck" | "onNack"> & { readonly onTimeout: () => void },
+	): number {
 		this.#sequence = (this.#sequence + 1) >>> 0;
 		const sequence = this.#sequence;
 		const timer = this.#deps.clock.after(timeoutMs, () => {

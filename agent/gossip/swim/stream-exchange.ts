@@ -83,7 +83,8 @@ export class StreamExchange {
 		const remainingMs = Math.max(0, timeoutMs - (clock.monotonicMs() - startedMs));
 		let onTimeout: () => void = () => undefined;
 		const deadline = new Promise<never>((_, reject) => {
-			onTimeout = () => reject(new DiscoError("STREAM_TIMEOUT", `no reply within ${timeoutMs} ms`, { retryable: true }));
+			onTimeout = () =>
+				reject(new DiscoError("STREAM_TIMEOUT", `no reply within ${timeoutMs} ms`, { retryable: true }));
 		});
 		const timeout = clock.after(remainingMs, onTimeout);
 
@@ -123,7 +124,8 @@ export class StreamExchange {
 
 	#merge({ nodes, userState, join }: PushPull): void {
 		const { members, delegate } = this.#deps;
-		const rejection = members.findProtocolConflict(nodes) ?? (join ? delegate.refuseMerge?.(toRemoteNodes(nodes)) : undefined);
+		const rejection =
+			members.findProtocolConflict(nodes) ?? (join ? delegate.refuseMerge?.(toRemoteNodes(nodes)) : undefined);
 		if (rejection !== undefined) throw new DiscoError("PUSH_PULL_REFUSED", rejection);
 
 		members.merge(nodes);

@@ -40,6 +40,7 @@ describe("a member", () => {
 		const network = new FakeNetwork({ clock });
 		events = [];
 		received = [];
+
 		const delegate: SwimDelegate = {
 			meta: () => Uint8Array.of(1),
 			onMessage: (message) => void events.push(`message ${message[0]}`),
@@ -54,6 +55,7 @@ describe("a member", () => {
 			onPing: ({ name }) => void events.push(`ping ${name}`),
 			refuseAlive: ({ name }) => (name === "unwanted" ? "nobody wants it" : undefined),
 		};
+
 		swim = new Swim(
 			{
 				name: "own",
@@ -68,10 +70,12 @@ describe("a member", () => {
 			},
 			delegate,
 		);
+
 		peer = await network.host(other.host).bindDatagram(other, (packet) => {
 			arrived++;
 			received.push(...decodePacket(packet, reads));
 		});
+
 		arrived = 0;
 		await swim.start();
 		events.length = 0;
@@ -203,10 +207,12 @@ describe("a member", () => {
 					Nack: true,
 				}),
 			);
+
 		received.length = 0;
 		ask(70, "nobody", "10.0.0.77");
 		await clock.advanceAsync(499);
 		expect(sequencesOf(messageType.nack)).toEqual([]);
+
 		await clock.advanceAsync(1);
 		expect(sequencesOf(messageType.nack)).toEqual([70]);
 		// The member is asked to ping itself. It replies, and the ack is forwarded.
@@ -257,6 +263,7 @@ describe("a member", () => {
 		const key = new Uint8Array(32).fill(1);
 		reads = { ...framing, keyring: new Keyring(key) };
 		await restart();
+
 		const send = (sealing: Framing) => {
 			const messages = [
 				aliveOf("peer", 1),
@@ -267,10 +274,12 @@ describe("a member", () => {
 			clock.advance(0);
 			clock.advance(0);
 		};
+
 		send(framing);
 		send({ ...framing, keyring: new Keyring(new Uint8Array(32).fill(2)) });
 		send({ ...framing, label: "other" });
 		expect([swim.members.list.size, swim.members.refutations, events, arrived]).toEqual([1, 0, [], 0]);
+
 		send({ ...framing, keyring: new Keyring(key) });
 		expect([swim.members.list.size, swim.members.refutations, events, arrived]).toEqual([2, 1, ["join peer"], 1]);
 	});

@@ -128,6 +128,7 @@ it("mutated vectors are read or refused, and nothing else happens", () => {
 	const random = fakeRandom(Number(process.env["PROPERTY_SEED"] ?? 1));
 	const below = (limit: number) => Math.floor(random.next() * limit);
 	let read = 0;
+
 	for (let run = 0; run < runs; run++) {
 		let packet = (seeds[below(seeds.length)] as Uint8Array).slice();
 		for (let edits = below(4); edits >= 0; edits--) {
@@ -140,6 +141,7 @@ it("mutated vectors are read or refused, and nothing else happens", () => {
 		if (isAccepted(() => decodePacket(packet, framing))) read++;
 		isAccepted(() => new StreamReader(framing).push(packet));
 	}
+
 	expect(read).toBeGreaterThan(runs / 20);
 	expect(read).toBeLessThan(runs);
 }, 600_000);

@@ -230,14 +230,20 @@ class PlainParser {
 
 		const end = this.#offset + this.#header.UserStateLen;
 		if (body.length < end) return undefined;
-		return { kind: "pushPull", join: this.#header.Join, nodes: this.#nodes, userState: body.subarray(this.#offset, end) };
+		return {
+			kind: "pushPull",
+			join: this.#header.Join,
+			nodes: this.#nodes,
+			userState: body.subarray(this.#offset, end),
+		};
 	}
 }
 
 function parseUserMessage(body: Uint8Array): StreamMessage | undefined {
 	const reader = new Reader(body);
 	const { UserMsgLen } = userMessageHeader.read(reader);
-	if (UserMsgLen < 0 || UserMsgLen > streamSizeBytesMax) throw malformedGossip(`invalid user message length: ${UserMsgLen}`);
+	if (UserMsgLen < 0 || UserMsgLen > streamSizeBytesMax)
+		throw malformedGossip(`invalid user message length: ${UserMsgLen}`);
 
 	const end = reader.offset + UserMsgLen;
 	return body.length < end ? undefined : { kind: "user", message: body.subarray(reader.offset, end) };

@@ -44,14 +44,17 @@ function fieldValue(name: string, value: unknown): unknown {
 		return text((value as string).slice("str:".length));
 	if (name === "StatusLTimes" || name === "Tags") return new Map(Object.entries(value as object));
 	if (name === "Filters" && Array.isArray(value)) return value.map(fromHex);
+
 	if (name === "Events" && Array.isArray(value))
 		return value.map((slot) =>
 			slot === null ? null : { ...slot, Events: slot.Events.map((event: object) => fieldValues(event)) },
 		);
+
 	if (typeof value !== "string") return value;
 	if (value.startsWith("hex:")) return fromHex(value.slice("hex:".length));
 	const repeated = /^(\d+) x '(.)'$/.exec(value);
 	if (repeated) return text((repeated[2] ?? "").repeat(Number(repeated[1])));
+
 	return value.startsWith("16-byte") ? fromHex("00000000000000000000ffff0a010203") : value;
 }
 
@@ -198,12 +201,14 @@ it.each(memberlistVectors.encryption as Encrypted[])(
 		const header = label === "" ? "" : `f4${hex(Uint8Array.of(label.length))}${hex(text(label))}`;
 		const plain = messageNamed(vector.plain);
 		const wire = fromHex(header + vector.hex);
+
 		if (vector.kind === "packet") {
 			expect(decodePacket(wire, framing).map(hex)).toEqual([hex(plain)]);
 			if (vector.version === 1) expect(hex(encodePacket([plain], framing, { crc: false }))).toBe(hex(wire));
 			expect(() => decodePacket(wire, { ...framing, keyring: new Keyring(new Uint8Array(16)) })).toThrow("keys");
 			return;
 		}
+
 		const message = { kind: "ping", ping: decode(memberlist.ping, plain, 1) } as const;
 		expect(new StreamReader(framing).push(wire)).toEqual(message);
 		expect(hex(encodeStream(message, framing))).toBe(hex(wire));
@@ -217,10 +222,12 @@ it.each(memberlistVectors.streams as Vector[])(
 		const message = new StreamReader(framing).push(fromHex(wanted));
 		if (message === undefined) throw new Error("incomplete");
 		expect(hex(encodeStream(message, framing))).toBe(wanted);
+
 		const reader = new StreamReader(framing);
 		const pieces = [...fromHex(wanted)].map((byte) => reader.push(Uint8Array.of(byte)));
 		expect(pieces.slice(0, -1).every((piece) => piece === undefined)).toBe(true);
 		expect(pieces.at(-1)).toEqual(message);
+
 		if (name.startsWith("push-pull")) {
 			const pushPull = message as PushPull;
 			expect(pushPull.join).toBe(true);

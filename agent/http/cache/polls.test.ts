@@ -76,6 +76,7 @@ describe("blocking queries with the same question", () => {
 		let seen = 0;
 		let begun = 0;
 		const wrong: string[] = [];
+
 		const readers = Array.from({ length: 16 }, async (_, number) => {
 			const client = new RawClient(port);
 			let index = "1";
@@ -91,6 +92,7 @@ describe("blocking queries with the same question", () => {
 				index = /^X-Consul-Index: (\d+)/m.exec(response)?.[1] ?? "1";
 			}
 		});
+
 		const writer = new RawClient(port);
 		while (begun < 150) {
 			begun++;
@@ -99,6 +101,7 @@ describe("blocking queries with the same question", () => {
 			// Let some reads hit the cache.
 			for (let count = 0; count < begun % 8; count++) await turn();
 		}
+
 		await Promise.all(readers);
 		expect(wrong).toEqual([]);
 	});

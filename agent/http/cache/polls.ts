@@ -7,7 +7,7 @@ import type { QuickExchange } from "../quick/quick-connection.ts";
 import type { QuickRequest } from "../quick/quick-request.ts";
 import type { EncodedBody } from "../wire/encode-body.ts";
 import type { CacheDependencies } from "./dependencies.ts";
-import { isCacheable, parseMinIndex, createWatchSet, parseWaitMs, withWait } from "./query-parameters.ts";
+import { createWatchSet, isCacheable, parseMinIndex, parseWaitMs, withWait } from "./query-parameters.ts";
 
 /** Up to a sixteenth of the wait time is added as random jitter, as in all blocking queries. */
 const jitterDivisor = 16;

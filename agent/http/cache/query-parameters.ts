@@ -32,7 +32,10 @@ export function parseMinIndex(search: string): number {
 }
 
 /** Returns how long a blocking query waits, or undefined if `wait` is invalid. */
-export function parseWaitMs(search: string, limits: Pick<ReadLimits, "waitDefaultMs" | "waitMaxMs">): number | undefined {
+export function parseWaitMs(
+	search: string,
+	limits: Pick<ReadLimits, "waitDefaultMs" | "waitMaxMs">,
+): number | undefined {
 	const text = findParameter(search, "wait") ?? "";
 	const waitMs = text === "" ? 0 : tryParseDurationMs(text);
 	return waitMs === undefined ? undefined : Math.min(waitMs <= 0 ? limits.waitDefaultMs : waitMs, limits.waitMaxMs);

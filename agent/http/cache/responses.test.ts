@@ -15,6 +15,7 @@ describe("cached responses", () => {
 		await put("/v1/kv/a", "1");
 		const reads = ["/v1/kv/a", "/v1/kv/?recurse", "/v1/kv/none", "/v1/health/service/web", "/v1/catalog/nodes"];
 		for (const path of reads) expect([path, await read(path)]).toEqual([path, 1]);
+
 		const register = (address: string) =>
 			put("/v1/catalog/register", JSON.stringify({ Node: "n", Address: address, Service: { Service: "web" } }));
 		const changes = [
@@ -25,6 +26,7 @@ describe("cached responses", () => {
 			() => client.send(request("DELETE /v1/kv/a")).answer(),
 		];
 		const general = new RawClient(port);
+
 		for (const change of changes) {
 			expect(await change()).toMatch(/^HTTP\/1.1 200 /);
 			for (const path of reads) {
@@ -32,6 +34,7 @@ describe("cached responses", () => {
 				for (let time = 0; time < 3; time++) expect(await client.send(request(`GET ${path}`)).answer()).toBe(expected);
 			}
 		}
+
 		// Changing another key does not invalidate the response.
 		await put("/v1/kv/c", "1");
 		await read("/v1/kv/c");
@@ -52,6 +55,7 @@ describe("cached responses", () => {
 			...["", "?raw", "?pretty", "?index=0", "?stale", "?consistent&stale", "?a;b"].map((search) => `a/one${search}`),
 			...["none", "", "?recurse", "?keys&separator=/", "a/?keys", "a/two?raw", "long", "a/one?index=4&wait=1ms"],
 		].map((path) => `/v1/kv/${path}`);
+
 		lines.push(
 			...["service/web", "service/web?passing&pretty", "service/web?filter=Service.ID==web-1", "service/none"].map(
 				(path) => `/v1/health/${path}`,
@@ -63,6 +67,7 @@ describe("cached responses", () => {
 				(path) => `/v1/catalog/${path}`,
 			),
 		);
+
 		const clients = [new RawClient(port), new RawClient(port)];
 		const changes = [
 			() => register(1, "passing"),
@@ -73,6 +78,7 @@ describe("cached responses", () => {
 			() => putUrl(`${base}/v1/catalog/deregister`, { Node: "node-1" }),
 			() => fetch(`${base}/v1/kv/a/one`, { method: "DELETE" }),
 		];
+
 		for (const [number, change] of changes.entries()) {
 			expect((await change()).status).toBe(200);
 			const general = new RawClient(port);
@@ -93,6 +99,7 @@ describe("cached responses", () => {
 			}
 			general.destroy();
 		}
+
 		for (const client of clients) client.destroy();
 	});
 
@@ -142,9 +149,11 @@ describe("cached responses", () => {
 			named: () => logger,
 		};
 		const { read, metrics } = await countedAgent({ logger });
+
 		await read("/v1/kv/a");
 		const [sample] = metrics.report().totals.samples;
 		expect([sample?.count, sample?.labels]).toEqual([5, { method: "GET", path: "v1_kv_" }]);
+
 		isRead = true;
 		await read("/v1/kv/a");
 		expect(lines).toHaveLength(5);

@@ -4,7 +4,7 @@ import type { QuickConnection, QuickExchange } from "../quick/quick-connection.t
 import type { QuickRequest } from "../quick/quick-request.ts";
 import type { EncodedBody } from "../wire/encode-body.ts";
 import type { CacheDependencies } from "./dependencies.ts";
-import { parseMinIndex, createWatchSet } from "./query-parameters.ts";
+import { createWatchSet, parseMinIndex } from "./query-parameters.ts";
 import { RecentUrls } from "./recent-urls.ts";
 import type { Stamp } from "./versions.ts";
 

@@ -1,4 +1,4 @@
-import { endsEvent, parseEventId, isErrorEvent } from "../wire/event-frames.ts";
+import { endsEvent, isErrorEvent, parseEventId } from "../wire/event-frames.ts";
 
 /** An event of a stream, or a piece of a long event. */
 export interface StreamPart {
@@ -18,7 +18,10 @@ const partBytesTarget = 64 * 1024;
  * Groups the pieces of an event stream into parts. No part contains more than one event. The first part carries the
  * `head` of the response.
  */
-export async function* toStreamParts(head: string, pieces: AsyncIterable<Uint8Array | string>): AsyncGenerator<StreamPart> {
+export async function* toStreamParts(
+	head: string,
+	pieces: AsyncIterable<Uint8Array | string>,
+): AsyncGenerator<StreamPart> {
 	let collected: (Uint8Array | string)[] = [];
 	let length = 0;
 	let id: string | undefined;

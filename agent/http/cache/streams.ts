@@ -5,7 +5,7 @@ import { parseHead, type QuickRequest } from "../quick/quick-request.ts";
 import type { EncodedBody } from "../wire/encode-body.ts";
 import { errorEvent } from "../wire/event-frames.ts";
 import type { CacheDependencies } from "./dependencies.ts";
-import { encodeChunk, toStreamParts, type StreamPart } from "./stream-parts.ts";
+import { encodeChunk, type StreamPart, toStreamParts } from "./stream-parts.ts";
 
 /** Number of bytes to write before yielding to the event loop. */
 const bytesPerTurn = 1024 * 1024;

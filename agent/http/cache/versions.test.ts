@@ -60,6 +60,7 @@ describe("versions", () => {
 			(notes: WatchSet) => store.nodeChecks("n1", notes),
 			(notes: WatchSet) => store.nodeServices("none", notes),
 		];
+
 		for (const read of reads) {
 			const stamp = stampOf(read);
 			expect(versions.isCurrent(stamp)).toBe(true);
@@ -133,6 +134,7 @@ describe("versions", () => {
 	it("are the same only while the whole response is, including its index", () => {
 		let kept = 0;
 		const shown = (read: (notes?: WatchSet) => unknown) => inspect(read(), { depth: 9 });
+
 		fc.assert(
 			fc.property(fc.array(change, { minLength: 2, maxLength: 12 }), (changes) => {
 				begin();
@@ -149,6 +151,7 @@ describe("versions", () => {
 			}),
 			{ numRuns: process.env["DISCO_EXPLORE"] === undefined ? 60 : 2_000 },
 		);
+
 		expect(kept).toBeGreaterThan(500);
 	}, 600_000);
 

@@ -127,7 +127,11 @@ function searchWork(field: Encodable | undefined): number {
 	return typeof field === "string" || Array.isArray(field) ? field.length / 4 : 0;
 }
 
-function compileComparison(match: Match, operator: Exclude<Match["operator"], "matches">, type: SelectorType): FieldTest {
+function compileComparison(
+	match: Match,
+	operator: Exclude<Match["operator"], "matches">,
+	type: SelectorType,
+): FieldTest {
 	const { value = "" } = match;
 	switch (operator) {
 		case "equal":

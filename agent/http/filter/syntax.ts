@@ -123,7 +123,10 @@ function readValue(parser: Parser): string {
 	const quote = parser.text[parser.at];
 	if (quote === '"' || quote === "`") return readQuoted(parser, quote);
 
-	const bare = takePattern(parser, /[a-zA-Z][a-zA-Z0-9_/]*(?:\.[a-zA-Z0-9][a-zA-Z0-9_/]*)*|-?\d+(?:\.\d+)?(?=[\s)]|$)/y);
+	const bare = takePattern(
+		parser,
+		/[a-zA-Z][a-zA-Z0-9_/]*(?:\.[a-zA-Z0-9][a-zA-Z0-9_/]*)*|-?\d+(?:\.\d+)?(?=[\s)]|$)/y,
+	);
 	if (bare === undefined) throw expectedError(parser, "a value (a word, a number or a quoted string)");
 	return bare;
 }
@@ -133,7 +136,8 @@ function readQuoted(parser: Parser, quote: string): string {
 	// string that contains double quotes must be written in backticks.
 	const start = parser.at;
 	const end = parser.text.indexOf(quote, start + 1);
-	if (end < 0) throw new DiscoError("FILTER_INVALID", `${formatPosition(parser)}: unterminated string, expected ${quote}`);
+	if (end < 0)
+		throw new DiscoError("FILTER_INVALID", `${formatPosition(parser)}: unterminated string, expected ${quote}`);
 
 	const inner = parser.text.slice(start + 1, end);
 	parser.at = end + 1;

@@ -1,6 +1,6 @@
 import { type Steps, withoutPause } from "../../../lib/async/steps.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
-import { type Decoder, decodeBody, type JsonBody, bodyText } from "../../../lib/json/index.ts";
+import { bodyText, type Decoder, decodeBody, type JsonBody } from "../../../lib/json/index.ts";
 import { decodeText, utf16Order } from "../../../lib/text/index.ts";
 import type { ApiRequest } from "./route.ts";
 

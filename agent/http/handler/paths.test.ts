@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { cleanPath, checkRequestPath } from "./paths.ts";
+import { checkRequestPath, cleanPath } from "./paths.ts";
 import { parseQueryString } from "./query-string.ts";
 
 describe("checkRequestPath", () => {

@@ -51,11 +51,13 @@ describe("http_config and limits", () => {
 	it("takes so many connections of one client, and again when they are closed", async () => {
 		const { port, base } = await agent({ connectionsPerClientMax: 2 });
 		const held: Socket[] = [];
+
 		for (let count = 0; count < 2; count++) {
 			const socket = connect(port, "127.0.0.1");
 			await once(socket, "connect");
 			held.push(socket);
 		}
+
 		const refused = connect(port, "127.0.0.1");
 		let text = "";
 		refused.on("data", (chunk: Buffer) => (text += chunk.toString()));
@@ -63,6 +65,7 @@ describe("http_config and limits", () => {
 		expect(text).toMatch(/^HTTP\/1\.1 429 Too Many Requests\r\n/);
 		expect(text).toMatch(/Your IP is issuing too many concurrent connections, please rate limit your calls\n$/);
 		expect(text.split("\r\n\r\n")[1]).toHaveLength(81);
+
 		for (const socket of held) socket.destroy();
 		await expect.poll(() => fetch(`${base}/v1/status/leader`).then((got) => got.status)).toBe(200);
 	});

@@ -1,11 +1,12 @@
 import type { Socket } from "node:net";
 import type { WatchSet } from "../../endpoints/index.ts";
 import type { FairQueue, QueuedRequest } from "../../util/fair-queue/index.ts";
-import { type EncodedBody, contentPieces } from "../wire/encode-body.ts";
+import { contentPieces, type EncodedBody } from "../wire/encode-body.ts";
 import { keepAliveMs } from "../wire/exchange.ts";
 import { hasRoomFor, isLarge, writePaced } from "../wire/paced-write.ts";
 import { cachedBytes } from "./cached-bytes.ts";
 import { holdWrites } from "./held-writes.ts";
+import { isVital, overloadHead, overloadText } from "./overload.ts";
 import { formatHead, ParsedExchange } from "./parsed-exchange.ts";
 import {
 	asLastRequest,
@@ -14,7 +15,6 @@ import {
 	type QuickRequest,
 	withEscapedUrl,
 } from "./quick-request.ts";
-import { isVital, overloadHead, overloadText } from "./overload.ts";
 
 /** Maximum amount of data to buffer while a request is being handled. Beyond this, reading is paused. */
 const pendingBytesMax = 64 * 1024;

@@ -13,6 +13,7 @@ it("refuses a request that the queue refuses, and reads the next one after a pau
 	const clock = new FakeClock();
 	const queue = new FairQueue(clock);
 	queue.isFree = () => false;
+
 	const entered: QueuedRequest[] = [];
 	queue.enter = (queued) => void entered.push(queued);
 	const taken: string[] = [];
@@ -29,10 +30,12 @@ it("refuses a request that the queue refuses, and reads the next one after a pau
 		{ clock, limits },
 	);
 	let sent = "";
+
 	const write = (data: Buffer, _encoding: string, done: () => void) => {
 		sent += data.toString();
 		done();
 	};
+
 	const socket = new Duplex({ read() {}, write }) as Socket;
 	connections.add(socket);
 	const receive = (text: string) => socket.emit("data", Buffer.from(text));
@@ -40,13 +43,16 @@ it("refuses a request that the queue refuses, and reads the next one after a pau
 	receive(request("PUT /v1/session/renew/b"));
 	expect(entered).toMatchObject([{ isVital: false }]);
 	expect(sent).toBe("");
+
 	entered[0]?.refuse();
 	expect(sent).toMatch(/^HTTP\/1\.1 429 Too Many Requests\r\nRetry-After: 1\r\n.*Connection: keep-alive\r\n/s);
 	clock.advance(400);
 	expect(entered).toHaveLength(1);
+
 	clock.advance(600);
 	expect(entered).toMatchObject([{}, { isVital: true }]);
 	expect(taken).toEqual([]);
+
 	entered[1]?.run();
 	expect(taken).toEqual(["/v1/session/renew/b"]);
 	await new Promise((resolve) => setImmediate(resolve));
@@ -67,15 +73,18 @@ it("sends all of a large response to a client that has closed its side", async (
 		{ clock: new FakeClock(), limits },
 	);
 	let sentBytes = 0;
+
 	const write = (data: Buffer, _encoding: string, done: () => void) => {
 		sentBytes += data.length;
 		setImmediate(done);
 	};
+
 	const socket = new Duplex({ read() {}, write }) as Socket;
 	const finished = once(socket, "finish");
 	connections.add(socket);
 	socket.emit("data", Buffer.from(request("GET /v1/kv/a")));
 	socket.emit("end");
 	await finished;
+
 	expect(sentBytes).toBeGreaterThan(content.length);
 });

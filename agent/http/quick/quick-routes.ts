@@ -28,7 +28,9 @@ export function createQuickRoutes<Route extends QuickRoute>(
 }
 
 /** Parameters of event streams whose events depend only on the state, so that clients can share them. */
-const quickStreamParameters = new Set("stream delta recurse keys separator passing tag node-meta filter stale".split(" "));
+const quickStreamParameters = new Set(
+	"stream delta recurse keys separator passing tag node-meta filter stale".split(" "),
+);
 
 /** Returns whether a request is for an event stream that quick connections can serve. */
 export function isQuickStream({ method, search }: Pick<QuickRequest, "method" | "search">): boolean {

@@ -88,6 +88,7 @@ it("every route calls exactly the methods that it declares", async () => {
 	const { base } = await agent({}, parts);
 	const found: Record<string, readonly string[]> = {};
 	const declared: Record<string, readonly string[]> = {};
+
 	for (const { path, methods } of table) {
 		for (const [method, { asks = [] }] of Object.entries(methods) as [Method, Operation][]) {
 			const name = `${method} ${path}`;
@@ -101,5 +102,6 @@ it("every route calls exactly the methods that it declares", async () => {
 			declared[name] = [...asks].sort();
 		}
 	}
+
 	expect(found).toEqual(declared);
 });

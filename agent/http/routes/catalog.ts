@@ -22,7 +22,7 @@ import { parseConsistency, type ReadRequest, readOptions } from "../handler/read
 import { json, jsonList, jsonMembers, type Reply } from "../handler/reply.ts";
 import { cacheHeaders, catalogHeaders } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Operation, Route } from "../handler/route.ts";
-import { recordEncoder, instanceKey } from "../handler/shapes.ts";
+import { instanceKey, recordEncoder } from "../handler/shapes.ts";
 
 /** `/v1/catalog/...` */
 export const catalogRoutes: readonly Route[] = [
@@ -121,7 +121,11 @@ async function nodes(request: ApiRequest, context: Context): Promise<Reply> {
 
 	const sorted = await nearestFirst(request, context, result.value, ({ node }) => node);
 	const visible = await applyFilter(filter, sorted, nodeJson.view);
-	return jsonList(visible, encodeNode, { headers, keyOf: ({ node }) => node, ...sharedIfUnfiltered(visible, result, "nodes") });
+	return jsonList(visible, encodeNode, {
+		headers,
+		keyOf: ({ node }) => node,
+		...sharedIfUnfiltered(visible, result, "nodes"),
+	});
 }
 
 async function services(request: ApiRequest, context: Context): Promise<Reply> {

@@ -66,7 +66,9 @@ async function readStage(request: ApiRequest, { endpoints }: Context): Promise<R
 async function changeStage(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	const { Direction: direction, Force: isForced = false } = decodeBody(jsonBody(request), stageBody);
 	if (direction !== "next" && direction !== "back") throw badRequest("Direction must be next or back");
-	return stageJson(await requireFamily(endpoints, "enrollment").changeStage({ direction, isForced }, writeOptions(request)));
+	return stageJson(
+		await requireFamily(endpoints, "enrollment").changeStage({ direction, isForced }, writeOptions(request)),
+	);
 }
 
 async function secure(request: ApiRequest, context: Context): Promise<Reply> {

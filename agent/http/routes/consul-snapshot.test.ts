@@ -31,15 +31,18 @@ it.each([
 		const restore = async (body: Uint8Array<ArrayBuffer>) =>
 			expect((await fetch(`${base}/v1/snapshot`, { method: "PUT", body })).status).toBe(200);
 		await restore(new Uint8Array(readFileSync(`${dir}/${name}.snap`)));
+
 		if (isAgain) {
 			const saved = await fetch(`${base}/v1/snapshot?format=consul`);
 			// Settings that Consul does not have.
 			expect(saved.headers.get("x-disco-left-out") ?? "").toMatch(/^(kv-history-rule=1)?$/);
 			await restore(new Uint8Array(await saved.arrayBuffer()));
 		}
+
 		const { requests, ignoreFields } = JSON.parse(readFileSync(`${dir}/${name}.json`, "utf8")) as Recorded;
 		const known = (text: string) =>
 			JSON.parse(text, (field, value) => (ignoreFields.includes(field) ? undefined : value)) as unknown;
+
 		for (const { path, status, index, body: expected } of requests) {
 			// This agent has no servers for the operator API to manage. `consul-state.test.ts` tests these settings.
 			if (path.startsWith("/v1/operator/")) continue;

@@ -29,10 +29,12 @@ async function start() {
 		{ defaultAclPolicy: "deny" },
 		{ permissions, consumers, endpoints: guardEndpoints(own, guard) },
 	);
+
 	async function announce(ID: string, secret: string, Uses: readonly object[] = []) {
 		const body = { Name: "tool", ID, Files: [{ Name: "a", Uses }] };
 		return (await put(`${base}/v1/disco/announce`, body, { "X-Consul-Token": secret })).status;
 	}
+
 	return { base, acl, announce, listed: () => consumers.report().Tools.map(({ ID }) => ID) };
 }
 

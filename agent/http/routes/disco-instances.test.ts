@@ -46,9 +46,11 @@ it("leaves out what the token may not read, and says where", async () => {
 		accessorId: token || "anonymous",
 		permissions: token === "t" ? some : all,
 	});
+
 	({ base } = await agent({}, { permissions: { permissionsOf } }));
 	await register("n1", "api");
 	await register("n1", "web");
+
 	const response = await fetch(`${base}/v1/disco/instances?service=api&service=web`, {
 		headers: { "x-consul-token": "t" },
 	});
@@ -58,6 +60,7 @@ it("leaves out what the token may not read, and says where", async () => {
 		["web", true, 0],
 	]);
 	expect(response.headers.get("x-consul-results-filtered-by-acls")).toBe("true");
+
 	const changes = await fetch(`${base}/v1/disco/service-changes`, { headers: { "x-consul-token": "t" } });
 	expect(await changes.json()).toMatchObject({ Services: [{ Service: "api" }] });
 });
@@ -81,6 +84,7 @@ it("lists the services that have changed, and all of them after one has gone", a
 		const { IsWhole, Services } = (await response.json()) as ServiceChanges;
 		return [IsWhole, ...Services.map(({ Service, HasRoutes }) => Service + (HasRoutes ? " routed" : ""))];
 	};
+
 	const all = await next();
 	expect(all).toEqual(expect.arrayContaining([true, "api", "web"]));
 	const waiting = next();
@@ -88,9 +92,11 @@ it("lists the services that have changed, and all of them after one has gone", a
 	expect(await waiting).toEqual([false, "api"]);
 	expect(await next("&wait=1ms")).toEqual([false]);
 	expect(await next("&wait=1ms&all")).toEqual(all);
+
 	const Service = { Service: "Shop", Meta: { route: "shop.test" } };
 	await put(`${base}/v1/catalog/register`, { Node: "other", Address: "10.0.0.8", Service });
 	expect(await next()).toEqual([false, "Shop routed"]);
+
 	await put(`${base}/v1/catalog/deregister`, { Node: "other" });
 	expect(await next()).toEqual(all);
 });

@@ -50,10 +50,7 @@ async function serviceChanges(request: ApiRequest, { endpoints }: Context): Prom
 	);
 	if (result.value === undefined) return plainText(404, "The servers cannot list changed services; upgrade them");
 
-	return json(
-		{ ...result.value, Services: result.value.Services.map((each) => ({ ...each })) },
-		indexHeaders(result),
-	);
+	return json({ ...result.value, Services: result.value.Services.map((each) => ({ ...each })) }, indexHeaders(result));
 }
 
 async function instances(request: ApiRequest, { endpoints, clock }: Context): Promise<Reply> {
@@ -99,7 +96,10 @@ interface Piece {
 	readonly after: string;
 }
 
-function splitIntoPieces(name: string, { value, index, filteredByAcls }: Result<readonly InstanceRecord[]>): readonly Piece[] {
+function splitIntoPieces(
+	name: string,
+	{ value, index, filteredByAcls }: Result<readonly InstanceRecord[]>,
+): readonly Piece[] {
 	const filtered = filteredByAcls === true ? `"Filtered":true,` : "";
 	const before = `{"Service":${encodeJson(name)},"Index":${Math.max(1, index)},${filtered}"Instances":[`;
 	if (value.length <= instancesPerPiece) return [{ before, instances: value, after: "]}" }];

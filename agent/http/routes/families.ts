@@ -20,7 +20,10 @@ type OptionalFamily =
  * Returns a family of endpoints that is only available if the agent knows a server. Fails with `NO_LEADER`, which
  * callers may retry.
  */
-export function requireFamily<Name extends OptionalFamily>(endpoints: Endpoints, name: Name): NonNullable<Endpoints[Name]> {
+export function requireFamily<Name extends OptionalFamily>(
+	endpoints: Endpoints,
+	name: Name,
+): NonNullable<Endpoints[Name]> {
 	return endpoints[name] ?? throwNoServers();
 }
 

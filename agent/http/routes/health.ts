@@ -9,7 +9,7 @@ import { readOptions } from "../handler/read-options.ts";
 import { jsonList, type Reply } from "../handler/reply.ts";
 import { catalogHeaders } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Operation, Route } from "../handler/route.ts";
-import { briefCheckJson, checkKey, elementEncoder, recordEncoder, instanceKey } from "../handler/shapes.ts";
+import { briefCheckJson, checkKey, elementEncoder, instanceKey, recordEncoder } from "../handler/shapes.ts";
 import { sharedIfUnfiltered } from "./catalog.ts";
 
 type Read = ReturnType<typeof readOptions> & ReturnType<typeof parseNodeMetaParams>;
@@ -21,7 +21,9 @@ export const healthRoutes: readonly Route[] = [
 		about: { GET: { summary: "List the checks of a node", item: "node", query: ["blocking", "filter"] } },
 		isQuick: true,
 		methods: {
-			GET: checksOperation("health.node", "Missing node name", (name, read, { endpoints }) => endpoints.health.node(name, read)),
+			GET: checksOperation("health.node", "Missing node name", (name, read, { endpoints }) =>
+				endpoints.health.node(name, read),
+			),
 		},
 	},
 	{
@@ -90,7 +92,11 @@ function checksOperation(
 
 			const sorted = await nearestFirst(request, context, result.value, ({ node }) => node);
 			const visible = await applyFilter(filter, sorted, checkJson.view);
-			return jsonList(visible, encodeCheck, { headers, keyOf: checkKey, ...sharedIfUnfiltered(visible, result, "checks") });
+			return jsonList(visible, encodeCheck, {
+				headers,
+				keyOf: checkKey,
+				...sharedIfUnfiltered(visible, result, "checks"),
+			});
 		},
 	};
 }

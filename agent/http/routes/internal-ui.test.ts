@@ -77,6 +77,7 @@ describe("/v1/internal/ui/services", () => {
 			InstancesUnchecked: 1,
 			InstancesWarning: 1,
 		});
+
 		await nodeCheck(base, "b", "critical");
 		expect(await summary()).toMatchObject({ Status: "critical", InstancesCritical: 2, InstancesPassing: 0 });
 		await nodeCheck(base, "b", "critical", "_node_maintenance");
@@ -101,17 +102,21 @@ describe("/v1/internal/ui/nodes", () => {
 		const whole = { Node: "a", Services: [{ ID: "web", Tags: null }], Checks: [{ CheckID: "web:0", Output: "o" }] };
 		expect(await list(`${base}${ui}/nodes`)).toMatchObject([whole, { Node: "n1", Services: [] }]);
 		expect(await list(`${base}${ui}/node/a`)).toMatchObject(whole);
+
 		const text = await (await fetch(`${base}${ui}/node/a?brief`)).text();
 		expect(text).toContain('"CheckID":"web:0"');
 		expect(text).not.toMatch(/"(?:Output|Notes|Definition)"/);
+
 		await register(base, "a", "db", ["critical"]);
 		await nodeCheck(base, "a", "warning");
 		const summary = { Status: "warning", Reason: "disk", ServiceCount: 2, ServicesCritical: 1 };
 		expect(await list(`${base}${ui}/nodes?brief`)).toMatchObject([{ Node: "a", ...summary }, { Node: "n1" }]);
+
 		const filter = encodeURIComponent('Node == "a"');
 		expect(await list(`${base}${ui}/nodes?brief&filter=${filter}`)).toMatchObject([{ Node: "a", ...summary }]);
 		// A filter must not affect later responses.
 		await register(base, "b", "db");
+
 		const [ofFilter] = await list(`${base}${ui}/nodes?brief&filter=${filter.replace("a", "b")}`);
 		expect((await list(`${base}${ui}/nodes?brief`)).find(({ Node }) => Node === "b")).toEqual(ofFilter);
 		await nodeCheck(base, "a", "critical");

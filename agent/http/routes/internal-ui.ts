@@ -85,7 +85,9 @@ const serviceFields = [
 ] satisfies readonly (keyof ServiceSummary)[];
 
 const encodeService = withCache(elementEncoder((service: ServiceDigest) => withFields(service, serviceFields)));
-const encodeBriefService = withCache(elementEncoder((service: ServiceDigest) => withFields(service, briefServiceFields)));
+const encodeBriefService = withCache(
+	elementEncoder((service: ServiceDigest) => withFields(service, briefServiceFields)),
+);
 const encodeNode = withCache(elementEncoder(nodeInfoShape));
 const encodeBriefNode = withCache(elementEncoder((summary: BriefNodeSummary) => ({ ...summary })));
 

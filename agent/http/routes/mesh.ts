@@ -100,7 +100,11 @@ export const unsupportedMeshPaths = Object.keys(unsupported);
  */
 export const meshRoutes: readonly Route[] = [
 	...readPaths.map(
-		({ path, schema, about }): Route => ({ path, about: { GET: about }, methods: { GET: emptyListOperation(path, schema) } }),
+		({ path, schema, about }): Route => ({
+			path,
+			about: { GET: about },
+			methods: { GET: emptyListOperation(path, schema) },
+		}),
 	),
 	...Object.entries(unsupported).map(
 		([path, methods]): Route => ({ path, methods: { ...unsupportedMethods(path, methods), ...meshDetection[path] } }),

@@ -52,6 +52,7 @@ async function start(rules = 'node_prefix "" { policy = "read" } service_prefix 
 			},
 		},
 	);
+
 	return (path: string, headers: Record<string, string> = { "X-Consul-Token": "t" }) =>
 		fetch(`${base}${proxy}${path}`, { headers });
 }
@@ -68,6 +69,7 @@ describe("the proxy for metrics", () => {
 			"/prom/api/v1/query?query=up%7Ba%3D%22b%22%7D&time=1",
 			"/prom/api/v1/labels",
 		]);
+
 		for (const { headers } of received) {
 			expect(headers).not.toHaveProperty("x-consul-token");
 			expect(headers).not.toHaveProperty("cookie");

@@ -23,6 +23,7 @@ it("reports how long the agent's certificates are valid", async () => {
 	const ca = testCa("ours");
 	const [https, rpc] = [ca.issue(["localhost"]), ca.issue(["server.dc1.consul"], { agedDays: 10 })];
 	const tls = { files: { cert: https.cert, key: https.key }, verifyIncoming: false, handshakeTimeoutMs: 1 };
+
 	const report = async (parts: Parameters<typeof agent>[1], days = {}) => {
 		const { base } = await agent(days, parts);
 		return (await fetch(`${base}/v1/agent/metrics/certificates`)).json();
@@ -34,6 +35,7 @@ it("reports how long the agent's certificates are valid", async () => {
 		summary: { total: 1, by_severity: { critical: 1, warning: 0, info: 0 }, by_type: { agent: 1 } },
 		thresholds: { critical_days: 7, warning_days: 30 },
 	});
+
 	const both = { tls, rpcCertificate: () => rpc.cert };
 	expect(await report(both, { certificateDays: { criticalDays: 0, warningDays: 1 } })).toMatchObject({
 		certificates: [

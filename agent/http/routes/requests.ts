@@ -2,7 +2,7 @@ import { loggedRequestsMax, type TrafficQuestion } from "../../../lib/api/index.
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
 import { parseRouteAddress } from "../../../lib/routes/index.ts";
-import { parseTrafficQuestion, turnBody, turnBytesMax, toBalancerTurn, turnWaitMs } from "../../datacenter/index.ts";
+import { parseTrafficQuestion, toBalancerTurn, turnBody, turnBytesMax, turnWaitMs } from "../../datacenter/index.ts";
 import { decodeBodyOr, jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
 import { readOptions } from "../handler/read-options.ts";
@@ -46,7 +46,10 @@ export const requestRoutes: readonly Route[] = [
 ];
 
 async function traffic(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
-	const response = await requireFamily(endpoints, "consumers").traffic(trafficQuestion(request), leaderReadOptions(request));
+	const response = await requireFamily(endpoints, "consumers").traffic(
+		trafficQuestion(request),
+		leaderReadOptions(request),
+	);
 	return json(response.value as unknown as Encodable, filteredHeader(response));
 }
 

@@ -99,7 +99,11 @@ async function search(request: ApiRequest, { endpoints }: Context): Promise<Repl
 	return json({ ...results }, filteredHeader(isPartial && request.token !== "" ? { filteredByAcls: true } : {}));
 }
 
-async function searchKeys(text: string, endpoints: Endpoints, options: ReadOptions): Promise<Result<readonly string[]>> {
+async function searchKeys(
+	text: string,
+	endpoints: Endpoints,
+	options: ReadOptions,
+): Promise<Result<readonly string[]>> {
 	const question = { prefix: "", search: text, inValues: false, after: "", limit: matchesMax };
 	const response = await requireKvMethod(endpoints, "page")(question, options);
 	return { ...response, value: response.value.entries.map(({ name }) => name) };

@@ -112,7 +112,10 @@ function parseSessionRequest(body: JsonBody, ownNode: string): SessionRequest {
 function boundChecks({ Checks: legacy, NodeChecks: current }: Decoded<typeof sessionShape>): Partial<SessionRequest> {
 	if (legacy === undefined) return current === undefined ? {} : { nodeChecks: current };
 	if (legacy.length === 0 || current?.length === 0) return { nodeChecks: [] };
-	return { ...(current === undefined ? {} : { nodeChecks: current }), ...(isDefault(legacy) ? {} : { oldChecks: legacy }) };
+	return {
+		...(current === undefined ? {} : { nodeChecks: current }),
+		...(isDefault(legacy) ? {} : { oldChecks: legacy }),
+	};
 }
 
 function isDefault([first, second]: readonly string[]): boolean {

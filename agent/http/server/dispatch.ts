@@ -7,12 +7,12 @@ import { type Authorizer, allowAll, type TokenPermissions } from "../../security
 import { authorize } from "../handler/authorize.ts";
 import { failureReply } from "../handler/failures.ts";
 import type { HttpConfig, HttpServerOptions } from "../handler/options.ts";
-import { visitorAddress, checkVisitor } from "../handler/visitors.ts";
 import { parseQueryString, type Query } from "../handler/query-string.ts";
+import { recordWatch } from "../handler/record-watch.ts";
 import { empty, plainText, type Reply } from "../handler/reply.ts";
 import type { Restrictions } from "../handler/restrictions.ts";
 import type { ApiRequest, Context, Method, Operation, ReadLimits, Route } from "../handler/route.ts";
-import { recordWatch } from "../handler/record-watch.ts";
+import { checkVisitor, visitorAddress } from "../handler/visitors.ts";
 import { rejectNamespaces } from "../routes/enterprise.ts";
 import type { EncodedResponses } from "../wire/encode-body.ts";
 import { eventStream } from "../wire/event-stream.ts";
@@ -79,7 +79,8 @@ export async function dispatch(
 	let status = 500;
 	const { audit, permissions, tokens } = dispatcher.options;
 	const finishAudit =
-		audit && startAudit(exchange, effectiveToken(exchange.headers, query, tokens), { audit, permissions, clock: context.clock });
+		audit &&
+		startAudit(exchange, effectiveToken(exchange.headers, query, tokens), { audit, permissions, clock: context.clock });
 
 	try {
 		const reply =
@@ -123,7 +124,8 @@ async function produceReply(
 	if (blocked !== undefined) return blocked;
 
 	const operation = Object.hasOwn(route.methods, method) ? route.methods[method as Method] : undefined;
-	if (operation === undefined) return (route.otherMethod ?? otherMethodHandler(route, context.config.compat))(method, item);
+	if (operation === undefined)
+		return (route.otherMethod ?? otherMethodHandler(route, context.config.compat))(method, item);
 
 	const mayBeRestricted = method !== "GET" && restrictions.limitWrites;
 	const visitor = visitorAddress(exchange.headers);
@@ -146,7 +148,16 @@ async function produceReply(
 		const token = ownToken || (options.tokens?.forRequests() ?? "");
 		const callerOrPromise = resolveCaller(token, operation, options);
 		const caller = callerOrPromise instanceof Promise ? await callerOrPromise : callerOrPromise;
-		const apiRequest = new HandlerRequest(incoming, { route, body, parsedBody, token, ownToken, caller, operation, dispatcher });
+		const apiRequest = new HandlerRequest(incoming, {
+			route,
+			body,
+			parsedBody,
+			token,
+			ownToken,
+			caller,
+			operation,
+			dispatcher,
+		});
 		authorizeOperation(apiRequest, operation, context);
 
 		const isStreamed = method === "GET" && query.has("stream");
@@ -330,7 +341,11 @@ function otherMethodHandler(route: Route, compat: boolean): (method: string) => 
 }
 
 /** Returns the token that applies to a request: the request's own token, or else the agent's default. */
-function effectiveToken(headers: IncomingHttpHeaders, query: Query | undefined, tokens: HttpServerOptions["tokens"]): string {
+function effectiveToken(
+	headers: IncomingHttpHeaders,
+	query: Query | undefined,
+	tokens: HttpServerOptions["tokens"],
+): string {
 	const fallback = visitorAddress(headers) === undefined ? tokens?.forRequests() : undefined;
 	return (query && extractToken(headers, query)) || (fallback ?? "");
 }

@@ -238,7 +238,10 @@ function requestTimers({ metrics }: HttpServerOptions): RequestTimers {
 		const methodLabel = Object.hasOwn(route.methods, method) ? method : "other";
 		let timer = routeTimers.get(methodLabel);
 		if (timer === undefined) {
-			timer = metrics.metrics.sampler("api.http", { method: methodLabel, path: route.path.slice(1).replaceAll("/", "_") });
+			timer = metrics.metrics.sampler("api.http", {
+				method: methodLabel,
+				path: route.path.slice(1).replaceAll("/", "_"),
+			});
 			routeTimers.set(methodLabel, timer);
 		}
 

@@ -70,6 +70,7 @@ describe("parseQuickRequest", () => {
 				response.end();
 			});
 		});
+
 		await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
 		const { port } = server.address() as { port: number };
 		const piece = fc.constantFrom(
@@ -81,10 +82,12 @@ describe("parseQuickRequest", () => {
 			{ weight: 2, arbitrary: fc.constant("") },
 			{ weight: 1, arbitrary: fc.array(piece, { maxLength: 4 }).map((pieces) => pieces.join("")) },
 		);
+
 		const text = fc.tuple(odd, odd, odd, odd).map(([path, line, headers, body]) => {
 			const start = `GET /v1/kv/a${path} HTTP/1.1${line}\r\n`;
 			return `${start}Host: x\r\n${headers}${headers.endsWith("\r\n") || headers === "" ? "" : "\r\n"}\r\n${body}`;
 		});
+
 		let taken = 0;
 		try {
 			await fc.assert(
@@ -108,6 +111,7 @@ describe("parseQuickRequest", () => {
 			server.closeAllConnections();
 			await new Promise((resolve) => server.close(resolve));
 		}
+
 		expect(taken).toBeGreaterThan(20);
 	});
 });
@@ -180,6 +184,7 @@ describe("a quick connection", () => {
 			"DELETE /v1/kv/a/three",
 			"DELETE /v1/kv/?cas=1&recurse",
 		];
+
 		for (const line of lines) {
 			for (const headers of ["", "Accept-Encoding: gzip\r\n", "X-Consul-Token: t\r\nCache-Control: max-age=x\r\n"]) {
 				const body = line.startsWith("PUT") ? "value ä" : "";
@@ -237,19 +242,23 @@ describe("a quick connection", () => {
 		const waiting = [1, 2, 3].map(() => new Client(port));
 		const poll = request("GET /v1/kv/a/one?index=100&wait=60s");
 		for (const client of waiting) client.send(poll);
+
 		const until = async (topics: number) => {
 			while (store.counts().watchedTopics !== topics) await new Promise((resolve) => setImmediate(resolve));
 		};
+
 		await until(1);
 		waiting[0]?.destroy();
 		const other = new Client(port).send(request("GET /v1/kv/b?index=100&wait=60s"));
 		await until(2);
 		other.destroy();
 		await until(1);
+
 		const writer = new Client(port);
 		for (let index = 0; index < 100; index++)
 			await writer.send(request("PUT /v1/kv/a/one", "", String(index))).answer();
 		for (const client of waiting.slice(1)) expect(await client.answer()).toMatch(/^HTTP\/1.1 200 /);
+
 		await until(0);
 		for (const client of [...waiting, writer]) client.destroy();
 	});
@@ -285,18 +294,22 @@ describe("a quick connection", () => {
 		const { port } = await agent({ kvValueBytesMax: 4_000_000 });
 		const writer = new Client(port);
 		await writer.send(request("PUT /v1/kv/large", "", "x".repeat(1_000_000))).answer();
+
 		const socket = connect(port, "127.0.0.1");
 		socket.pause();
 		socket.write(request("GET /v1/kv/large?raw").repeat(40));
+
 		// Another client is served in the meantime, and the slow one then reads complete responses in the right order.
 		await writer.send(request("GET /v1/kv/none")).answer();
 		let size = 0;
+
 		const whole = new Promise<void>((resolve) => {
 			socket.on("data", (chunk: Buffer) => {
 				size += chunk.length;
 				if (size >= 40 * 1_000_000) resolve();
 			});
 		});
+
 		socket.resume();
 		await whole;
 		socket.destroy();

@@ -149,7 +149,11 @@ function withTokenListener(options: HttpServerOptions, changed: () => void): Htt
  * Creates the handler for quick connections. A server uses the read cache, whereas a client agent handles each request
  * separately.
  */
-function createQuickHandler(options: HttpServerOptions, dispatcher: Dispatcher, versions: Versions | undefined): ReadCache {
+function createQuickHandler(
+	options: HttpServerOptions,
+	dispatcher: Dispatcher,
+	versions: Versions | undefined,
+): ReadCache {
 	const { cache, clock, logger, config } = options;
 	const take = createQuickTake(options, dispatcher);
 	if (cache === undefined || versions === undefined) {

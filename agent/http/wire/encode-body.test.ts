@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { nodeClock } from "../../../lib/node/index.ts";
-import { encodePieces, contentPieces } from "./encode-body.ts";
+import { contentPieces, encodePieces } from "./encode-body.ts";
 
 const half = "v".repeat(512 * 1024);
 
@@ -11,16 +11,19 @@ it.each([false, true])(
 		const charactersOfTurn: number[] = [];
 		let turn = 0;
 		let open = true;
+
 		const count = () => {
 			turn++;
 			if (open) setImmediate(count);
 		};
+
 		setImmediate(count);
 		const encode = (item: unknown, isPretty: boolean) => {
 			const text = isPretty ? JSON.stringify(item, null, "    ").replaceAll("\n", "\n    ") : JSON.stringify(item);
 			charactersOfTurn[turn] = (charactersOfTurn[turn] ?? 0) + text.length;
 			return text;
 		};
+
 		const response = await encodePieces({ open: "[", items, encode }, { pretty, gzip: false }, new Map(), nodeClock);
 		open = false;
 		const text = contentPieces(response.content)

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { nodeClock } from "../../../lib/node/index.ts";
-import { encodePieces, contentPieces } from "./encode-body.ts";
+import { contentPieces, encodePieces } from "./encode-body.ts";
 
 interface Item {
 	readonly name: string;
@@ -40,6 +40,7 @@ it("a list that shares blocks with earlier responses is the same as a new one", 
 				const encode = encoder();
 				let items: readonly Item[] = added(length);
 				await encode(items, pretty);
+
 				for (const changes of versions) {
 					const next = [...items];
 					for (const { at, removed, added: count } of changes)

@@ -18,10 +18,12 @@ function listen(
 ) {
 	const controller = new AbortController();
 	const headers = options.lastEventId === undefined ? {} : { "Last-Event-ID": options.lastEventId };
+
 	const done = (async () => {
 		const response = await fetch(url, { headers, signal: controller.signal });
 		expect(response.headers.get("content-type")).toBe("text/event-stream");
 		let text = "";
+
 		for await (const chunk of response.body?.pipeThrough(new TextDecoderStream()) ?? []) {
 			text += chunk;
 			for (let end = text.indexOf("\n\n"); end >= 0; end = text.indexOf("\n\n")) {
@@ -40,6 +42,7 @@ function listen(
 	})().catch((error: unknown) => {
 		if (!controller.signal.aborted) throw error;
 	});
+
 	return { close: () => controller.abort(), done };
 }
 
@@ -177,11 +180,13 @@ describe("event stream", () => {
 	it("snapshot and deltas reproduce the long poll's response at every index, across reconnects", async () => {
 		const clock = new FakeClock();
 		const { base } = await agent({}, {}, clock);
+
 		const send = async ({ path, method, body }: Write) => {
 			await fetch(base + path, { method, body: JSON.stringify(body) });
 			// Coordinate updates are batched for a second.
 			if (path.startsWith("/v1/coordinate/")) await clock.advanceAsync(1_000);
 		};
+
 		let unique = 0;
 		await fc.assert(
 			fc.asyncProperty(
@@ -196,10 +201,12 @@ describe("event stream", () => {
 						responses.set(index, text === "" ? [] : JSON.parse(text));
 						return index;
 					};
+
 					const replica = new Replica();
 					const states: (readonly [string, readonly (readonly [string, unknown])[]])[] = [];
 					let seen: string | undefined;
 					let progress: () => void = () => {};
+
 					const connect = () =>
 						listen(`${base}${question}&stream&delta`, {
 							...(seen === undefined ? {} : { lastEventId: seen }),
@@ -210,9 +217,11 @@ describe("event stream", () => {
 								progress();
 							},
 						});
+
 					await ask();
 					let last = "";
 					let client = connect();
+
 					for (const step of steps) {
 						await send(step.write);
 						await ask();
@@ -221,19 +230,23 @@ describe("event stream", () => {
 						await client.done;
 						client = connect();
 					}
+
 					for (const each of lastWrites(unique++)) {
 						await send(each);
 						last = await ask();
 					}
+
 					while (seen !== last) {
 						await new Promise<void>((resolve) => {
 							progress = resolve;
 							if (seen === last) resolve();
 						});
 					}
+
 					client.close();
 					await client.done;
 					expect(states.length).toBeGreaterThan(0);
+
 					for (const [index, elements] of states) {
 						const response = responses.get(index);
 						const isList = Array.isArray(response) && !wholeAnswers.test(question);
@@ -251,24 +264,29 @@ describe("event stream", () => {
 		await fetch(`${base}/v1/kv/k`, { method: "PUT", body: "1" });
 		const events: StreamEvent[] = [];
 		let came: () => void = () => {};
+
 		const next = (count: number) =>
 			new Promise<void>((resolve) => {
 				came = () => events.length >= count && resolve();
 				came();
 			});
+
 		const onEvent = (event: StreamEvent) => {
 			events.push(event);
 			came();
 		};
+
 		const client = listen(`${base}/v1/kv/k?stream`, { onEvent });
 		await next(1);
 		expect(events[0]).toMatchObject({ event: "snapshot", data: [{ Key: "k", Value: "MQ==" }] });
+
 		client.close();
 		await client.done;
 		const again = listen(`${base}/v1/kv/k?stream`, { onEvent, lastEventId: events[0]?.id ?? "" });
 		await fetch(`${base}/v1/kv/k`, { method: "PUT", body: "2" });
 		await next(2);
 		expect(events[1]).toMatchObject({ event: "snapshot", data: [{ Key: "k", Value: "Mg==" }] });
+
 		again.close();
 		await again.done;
 	});
@@ -280,10 +298,12 @@ describe("event stream", () => {
 				method: "PUT",
 				body: JSON.stringify({ Node: "m", Address: "10.0.0.1", Service: { Service } }),
 			});
+
 		await register("web");
 		const question = `${base}/v1/internal/ui/services?brief`;
 		const lastEventId = (await fetch(question)).headers.get("x-consul-index") ?? "";
 		await register("db");
+
 		const first = await new Promise<StreamEvent>((resolve) => {
 			const client = listen(`${question}&stream&delta`, {
 				lastEventId,
@@ -293,6 +313,7 @@ describe("event stream", () => {
 				},
 			});
 		});
+
 		expect(first).toMatchObject({ event: "delta", data: { Added: { db: { Name: "db" } }, Changed: {}, Removed: [] } });
 	});
 

@@ -6,7 +6,7 @@ import type { Query } from "../handler/query-string.ts";
 import { type Reply, stream } from "../handler/reply.ts";
 import type { ApiRequest, Context, Operation } from "../handler/route.ts";
 import { deltaJson, type Elements, keyedElements, noElements, snapshotJson } from "./delta.ts";
-import { type EncodedResponses, encodePieces, contentPieces } from "./encode-body.ts";
+import { contentPieces, type EncodedResponses, encodePieces } from "./encode-body.ts";
 import { errorEvent, eventEnd, eventStart, frame } from "./event-frames.ts";
 import type { RecentResponses } from "./recent-responses.ts";
 import type { Turns } from "./turns.ts";
@@ -35,8 +35,8 @@ interface StreamDependencies {
  * nothing accumulates on the server. The ID of an event is the index. A client that reconnects with that ID in
  * `Last-Event-ID` is not sent what it already has.
  *
- * A `snapshotEvent` event contains the same body as the response without `?stream` (`[]` for a key that does not exist).
- * With `&delta`, it contains an object with the elements by key, and later events are of type `delta`:
+ * A `snapshotEvent` event contains the same body as the response without `?stream` (`[]` for a key that does not
+ * exist). With `&delta`, it contains an object with the elements by key, and later events are of type `delta`:
  * `{"Added":{key:element},"Changed":{...},"Removed":[key]}`. A later `snapshotEvent` replaces all elements (see
  * `cache/streams.ts` for when that happens).
  *
@@ -107,7 +107,8 @@ async function* generateEvents(first: Reply, lastEventId: string, source: Source
 	}
 
 	while (!signal.aborted) {
-		if (source.isPaced || (known !== undefined && known.items.length >= pacedElementsMin)) await waitForTick(source.context);
+		if (source.isPaced || (known !== undefined && known.items.length >= pacedElementsMin))
+			await waitForTick(source.context);
 
 		const { clock } = source.context;
 		const startMs = clock.monotonicMs();

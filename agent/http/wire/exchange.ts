@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { WatchSet } from "../../endpoints/index.ts";
-import { type EncodedBody, contentPieces } from "./encode-body.ts";
+import { contentPieces, type EncodedBody } from "./encode-body.ts";
 import { isLarge, writePaced } from "./paced-write.ts";
 import { hasBody, type ReadBody, readBody } from "./read-body.ts";
 

@@ -37,6 +37,7 @@ it("sends the responses of several clients in rotation", async () => {
 	const content = Buffer.alloc(4 * mebibyte);
 	const body = { content, byteLength: content.length, contentType: "", isCompressed: false, isAscii: true };
 	const clients = [client("a"), client("b")];
+
 	for (const each of clients) writePaced(each, body, () => each.end());
 	await Promise.all(clients.map((each) => once(each, "finish")));
 	expect(order.join("")).toBe("ab".repeat(8));
@@ -45,12 +46,14 @@ it("sends the responses of several clients in rotation", async () => {
 it("releases responses that node:http could not send before the connection closed", async () => {
 	const [first, second] = [createBody(300), createBody(300)];
 	let count = 0;
+
 	const server = createServer((request, response) => {
 		response.writeHead(200);
 		writePaced(response, ++count === 1 ? first : second, () => {}, { connection: request.socket });
 		// The second response has to wait for the first one to end, which never happens.
 		if (count === 2) request.socket.destroy();
 	});
+
 	server.listen(0, "127.0.0.1");
 	await once(server, "listening");
 	const { port } = server.address() as AddressInfo;
@@ -61,5 +64,6 @@ it("releases responses that node:http could not send before the connection close
 	await once(client, "close");
 	server.close();
 	await once(server, "close");
+
 	expect(hasRoomFor(createBody(512))).toBe(true);
 });

@@ -1,7 +1,7 @@
 import type { Writable } from "node:stream";
 import { Fifo } from "../../util/fair-queue/index.ts";
 import { afterOthers } from "./after-others.ts";
-import { type EncodedBody, contentPieces } from "./encode-body.ts";
+import { contentPieces, type EncodedBody } from "./encode-body.ts";
 
 /** Responses up to this size are written in one piece. */
 const smallBytesMax = 512 * 1024;

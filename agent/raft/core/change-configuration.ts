@@ -1,7 +1,7 @@
-import { type ConfigurationChange, applyConfigurationChange } from "./configuration.ts";
-import { configurationBusy, noLeaderHere, leadershipTransferring } from "./core-errors.ts";
+import { applyConfigurationChange, type ConfigurationChange } from "./configuration.ts";
+import { configurationBusy, leadershipTransferring, noLeaderHere } from "./core-errors.ts";
 import { appendAsLeader } from "./leader.ts";
-import { activeConfigurationIndex, activeConfiguration, type RaftState } from "./state.ts";
+import { activeConfiguration, activeConfigurationIndex, type RaftState } from "./state.ts";
 
 /**
  * Appends a configuration that differs by one server, and returns its index. Follows thesis §4.1 with its later
@@ -17,7 +17,9 @@ export function changeConfiguration(state: RaftState, change: ConfigurationChang
 	if (!state.options.rules.mayChangeMembers(state.commitIndex, leading.firstIndex))
 		throw configurationBusy("the leader was only just elected");
 	if (previousIndex !== 0 && previousIndex !== activeConfigurationIndex(state))
-		throw configurationBusy(`they were last changed at index ${activeConfigurationIndex(state)}, not at ${previousIndex}`);
+		throw configurationBusy(
+			`they were last changed at index ${activeConfigurationIndex(state)}, not at ${previousIndex}`,
+		);
 
 	const configuration = applyConfigurationChange(activeConfiguration(state), change);
 	return appendAsLeader(state, { type: "configuration", data: new Uint8Array(), configuration });

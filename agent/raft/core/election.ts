@@ -1,10 +1,10 @@
-import { isVoter, findServer } from "./configuration.ts";
+import { findServer, isVoter } from "./configuration.ts";
 import { becomeLeader } from "./leader.ts";
 import { isMajority } from "./rules.ts";
 import {
+	activeConfiguration,
 	becomeFollower,
 	type CallContext,
-	activeConfiguration,
 	hardStateChanged,
 	isOnlyVoter,
 	leaveRole,

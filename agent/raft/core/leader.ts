@@ -4,14 +4,14 @@ import { endCatchUp } from "./catch-up.ts";
 import { isVoter, voters } from "./configuration.ts";
 import { isHeartbeat } from "./follower.ts";
 import { newProgress, type Progress } from "./leader-state.ts";
-import { dropInFlight, replicateTo, sendHeartbeatIfDue, handleSnapshotReply } from "./replication.ts";
+import { dropInFlight, handleSnapshotReply, replicateTo, sendHeartbeatIfDue } from "./replication.ts";
 import { majorityValue } from "./rules.ts";
 import {
+	activeConfiguration,
 	appendEntry,
 	becomeFollower,
 	type CallContext,
 	commitThrough,
-	activeConfiguration,
 	leaveRole,
 	otherServers,
 	type RaftState,

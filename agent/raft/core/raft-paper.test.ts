@@ -51,6 +51,7 @@ function server(
 		0,
 	);
 	const replies: Response[] = [];
+
 	const act = () => {
 		for (let batch = raft.takeBatch(); batch !== undefined; batch = raft.takeBatch()) {
 			for (const output of [...raft.takeOutputs(), ...batch.outputs])
@@ -59,6 +60,7 @@ function server(
 		}
 		for (const output of raft.takeOutputs()) if (output.kind === "answer") replies.push(output.response);
 	};
+
 	const ask = (request: Parameters<Raft["receive"]>[0]): Response => {
 		raft.receive(request, "token");
 		act();
@@ -66,11 +68,13 @@ function server(
 		if (reply === undefined) throw new Error("no answer");
 		return reply;
 	};
+
 	const append = (term: number, previous: Position, entries: Entry[], commitIndex = 0, from = "b"): Response =>
 		ask({ kind: "append", term, from: peer(from), previous, entries, commitIndex } satisfies AppendRequest);
 	const vote = (term: number, from: string, last: Position, leadershipTransfer = false): Response =>
 		ask({ kind: "vote", term, from: peer(from), last, leadershipTransfer });
 	const log = () => Array.from({ length: raft.lastIndex }, (_, at) => raft.termAt(at + 1));
+
 	return { raft, ask, append, vote, act, log };
 }
 
@@ -162,6 +166,7 @@ describe("§5.2 leader election", () => {
 		cluster.bootstrap(voterConfiguration("a", "b", "c"));
 		cluster.timeout("a");
 		cluster.deliver(4);
+
 		const { raft } = cluster.node("a");
 		expect([raft.role, raft.term]).toEqual(["candidate", 2]);
 		const heartbeat = (term: number): AppendRequest => ({
@@ -172,6 +177,7 @@ describe("§5.2 leader election", () => {
 			entries: [],
 			commitIndex: 0,
 		});
+
 		raft.receive(heartbeat(1), { from: "b" });
 		expect(raft.role).toBe("candidate");
 		raft.receive(heartbeat(2), { from: "b" });
@@ -394,6 +400,7 @@ describe("§6 and thesis §4 changes of the configuration", () => {
 			{ hardState: { term: 0, votedFor: undefined }, entries: [], snapshot: undefined },
 			0,
 		);
+
 		raft.tick(100_000);
 		expect(raft.role).toBe("follower");
 		expect(raft.takeBatch()).toBeUndefined();
@@ -419,6 +426,7 @@ describe("§8 client interaction", () => {
 		cluster.bootstrap(voterConfiguration("a", "b", "c"));
 		cluster.timeout("a");
 		cluster.deliver();
+
 		const a = cluster.node("a");
 		cluster.tick("a", 150);
 		// The heartbeats have arrived, and their replies are still in flight when the request is made.
@@ -426,6 +434,7 @@ describe("§8 client interaction", () => {
 		a.raft.askLeadership("read");
 		cluster.settle(a);
 		cluster.deliver(undefined, (message) => message.kind === "response");
+
 		expect(cluster.transcript.some((line) => line.includes("may read"))).toBe(false);
 		cluster.deliver();
 		expect(cluster.transcript.some((line) => line.includes("may read"))).toBe(true);
@@ -447,5 +456,6 @@ it("a wiped follower is filled again", () => {
 	cluster.deliver();
 	cluster.tick("a", 60);
 	cluster.deliver();
+
 	expect(cluster.node("c").applied).toEqual(["x", "y", "z", "w"]);
 });

@@ -1,36 +1,36 @@
 import { assert } from "../../../lib/errors.ts";
 import { changeConfiguration } from "./change-configuration.ts";
 import { assertValidConfiguration, type ConfigurationChange } from "./configuration.ts";
-import { noLeaderHere, leadershipTransferring } from "./core-errors.ts";
+import { leadershipTransferring, noLeaderHere } from "./core-errors.ts";
 import {
 	handleElectionTimeout,
-	hardStateStored,
 	handlePreVoteRequest,
-	startElection,
 	handleVoteReply,
 	handleVoteRequest,
+	hardStateStored,
+	startElection,
 } from "./election.ts";
 import {
 	handleAppendRequest,
-	snapshotInstalled,
+	handleSnapshotRequest,
 	needsSnapshot,
 	skipSnapshot,
-	handleSnapshotRequest,
+	snapshotInstalled,
 } from "./follower.ts";
 import {
 	advanceCommit,
 	appendAsLeader,
 	checkLease,
-	handleReplicationReply,
 	handleFailedCall,
+	handleReplicationReply,
 	leaderStep,
 	leaseDueMs,
 } from "./leader.ts";
 import {
+	activeConfiguration,
+	activeConfigurationIndex,
 	appendEntry,
 	becomeFollower,
-	activeConfigurationIndex,
-	activeConfiguration,
 	createState,
 	isOnlyVoter,
 	otherServers,

@@ -70,7 +70,12 @@ function sendSnapshot(state: RaftState, to: Peer, progress: Progress): boolean {
 	return true;
 }
 
-export function handleSnapshotReply(state: RaftState, progress: Progress, request: SnapshotRequest, success: boolean): void {
+export function handleSnapshotReply(
+	state: RaftState,
+	progress: Progress,
+	request: SnapshotRequest,
+	success: boolean,
+): void {
 	progress.mode = "probe";
 	if (!success) {
 		progress.retryAtMs = state.nowMs + state.options.timings.heartbeatTimeoutMs;

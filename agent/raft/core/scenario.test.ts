@@ -110,6 +110,7 @@ function bare(name: string): string {
 function play(script: string): string {
 	const cluster = new Cluster();
 	const out: string[] = [];
+
 	for (const line of script.split("\n")) {
 		if (line.startsWith("#") || line === "") out.push(line);
 		if (!line.startsWith("> ")) continue;
@@ -124,6 +125,7 @@ function play(script: string): string {
 		}
 		out.push(...cluster.transcript.splice(0));
 	}
+
 	return `${out.join("\n").trimEnd()}\n`;
 }
 

@@ -81,15 +81,18 @@ describe("the recorded bytes", () => {
 		const { kind, codec } = responseCodecs[name] as (typeof responseCodecs)[string] & object;
 		const reader = new Reader(fromHex(hex));
 		expect(string.read(reader)).toBe(input["error"]);
+
 		const value = codec.read(reader);
 		expect(reader.leftBytes).toBe(0);
 		expect(toHex(encode(string, input["error"] as string)) + toHex(encode(codec, value))).toBe(hex);
+
 		if (input["error"] !== "") {
 			expect(decodeResponse(kind, new Reader(fromHex(hex)))).toMatchObject({
 				message: "the peer rejected the request: boom",
 			});
 			return;
 		}
+
 		const response = decodeResponse(kind, new Reader(fromHex(hex))) as Response;
 		const self = { id: "id-1", address: "10.1.2.3:8300" };
 		expect(toHex(encodeResponse(kind, self, response))).toBe(hex);

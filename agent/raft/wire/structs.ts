@@ -12,7 +12,10 @@ export const wireLog = struct({
 	AppendedAt: bytes,
 });
 
-/** Limits the entries that are accepted in one call. disco sends at most 256 and Consul 64, but Consul's Raft library allows more. */
+/**
+ * Limits the entries that are accepted in one call. disco sends at most 256 and Consul 64, but Consul's Raft library
+ * allows more.
+ */
 const entriesMax = 4096;
 
 export const wireAppendRequest = struct({

@@ -149,7 +149,11 @@ export function sendWrite<Argument extends WriteArgument, Reply>(
 	{ datacenter, token }: WriteOptions,
 ): Promise<Reply> {
 	const argument = { ...method.argument.zero, Datacenter: datacenter || caller.datacenter, Token: token, ...fields };
-	return caller.call(method, argument, { isRead: false, waitMs: 0, isForLeader: isLocalDatacenter(caller, datacenter) });
+	return caller.call(method, argument, {
+		isRead: false,
+		waitMs: 0,
+		isForLeader: isLocalDatacenter(caller, datacenter),
+	});
 }
 
 /** Returns whether a call is for this datacenter. For another datacenter, the receiving server finds the leader. */
@@ -180,7 +184,8 @@ export function servedRead<Argument extends ReadArgument, Reply extends QueryMet
 	const encodedLists = new WeakMap<object, EncodedList>();
 
 	/** A complete reply consists of the query metadata and the value's fields. */
-	const buildReply = (result: Result<Value>) => Object.assign(toQueryMeta(result), toFields(result.value)) as unknown as Reply;
+	const buildReply = (result: Result<Value>) =>
+		Object.assign(toQueryMeta(result), toFields(result.value)) as unknown as Reply;
 	const encodeReply = (reply: Reply) => inSlices(collectParts(encodeInParts(method.reply, reply)), nodeClock);
 
 	/**

@@ -4,7 +4,7 @@ import type { Logger } from "../../../lib/log/index.ts";
 import { methods } from "../wire/methods.ts";
 import type { CalledMethod } from "../wire/rpc.ts";
 import { type Caller, type CallKind, withWait } from "./caller.ts";
-import { createHold, isUnreachable, isSafeToRetry, remainingWaitMs } from "./hold.ts";
+import { createHold, isSafeToRetry, isUnreachable, remainingWaitMs } from "./hold.ts";
 import { createLeaderTracker } from "./leader-tracker.ts";
 import { createReplyCache } from "./reply-cache.ts";
 import type { ServerConnections } from "./servers.ts";

@@ -3,7 +3,7 @@ import type { Logger } from "../../../lib/log/index.ts";
 import { checkedByServers, type Endpoints, type GuardedEndpoints, type GuardedEvents } from "../../endpoints/index.ts";
 import { createClientCaller } from "./client-caller.ts";
 import { waitForLocalAclWrites } from "./families/acl-stored.ts";
-import { type EncodedEvent, broadcastEventViaServer } from "./families/event.ts";
+import { broadcastEventViaServer, type EncodedEvent } from "./families/event.ts";
 import { requestAclExplanation } from "./families/explain.ts";
 import { createHold } from "./hold.ts";
 import { createLeaderCaller } from "./leader.ts";
@@ -64,7 +64,9 @@ export function createForwardingEndpoints(options: ForwardingOptions): Forwardin
 	if (own === undefined) {
 		const caller = createClientCaller({ ...options, holdTimeoutMs, connections });
 		return {
-			...checkedByServers<Endpoints>(remoteEndpoints(caller, options), (...args) => requestAclExplanation(caller, ...args)),
+			...checkedByServers<Endpoints>(remoteEndpoints(caller, options), (...args) =>
+				requestAclExplanation(caller, ...args),
+			),
 			...(event === undefined ? {} : { event }),
 			spreadEvent: (datacenter, event) => broadcastEventViaServer(caller, datacenter, event),
 			async close() {

@@ -4,7 +4,7 @@ import type { Logger } from "../../../lib/log/index.ts";
 import { type Caller, withWait } from "./caller.ts";
 import { computeCallTimeoutMs } from "./client-caller.ts";
 import { type DatacenterRouter, datacenterUnreachable } from "./datacenter-router.ts";
-import { isUnreachable, isSafeToRetry, remainingWaitMs } from "./hold.ts";
+import { isSafeToRetry, isUnreachable, remainingWaitMs } from "./hold.ts";
 import { createReplyCache } from "./reply-cache.ts";
 import type { ServerConnections } from "./servers.ts";
 

@@ -5,7 +5,7 @@ import type { Coordinate, QueryService } from "../../state/index.ts";
 import type { Caller } from "./caller.ts";
 import { createDatacenterCaller } from "./datacenter-caller.ts";
 import { createDatacenterRouter, type WanServer } from "./datacenter-router.ts";
-import { type EncodedEvent, broadcastEventViaServer } from "./families/event.ts";
+import { broadcastEventViaServer, type EncodedEvent } from "./families/event.ts";
 import { type RemoteEndpoints, remoteEndpoints } from "./remote-endpoints.ts";
 import { createServerConnections, type ServerConnections } from "./servers.ts";
 
@@ -79,7 +79,8 @@ export function createDatacenterEndpoints(deps: {
 			return (await getOrCreateRemote(datacenter).endpoints.query.instances(query, limit, read)).value;
 		},
 		endpointsOf: (datacenter) => getOrCreateRemote(datacenter).endpoints,
-		spreadEvent: (datacenter, event) => broadcastEventViaServer(getOrCreateRemote(datacenter).caller, datacenter, event),
+		spreadEvent: (datacenter, event) =>
+			broadcastEventViaServer(getOrCreateRemote(datacenter).caller, datacenter, event),
 		serversChanged() {
 			const known = servers();
 			for (const [datacenter, { connections }] of remotes) {

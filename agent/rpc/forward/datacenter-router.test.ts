@@ -83,6 +83,7 @@ describe("a datacenter's servers", () => {
 	it("are the first choice of as many routers each, and get another order after two to three minutes", () => {
 		const firsts = new Map<string | undefined, number>();
 		let changed = 0;
+
 		for (let seed = 1; seed <= 300; seed++) {
 			const { router, clock } = setUp(three, seed);
 			const order = router.route("dc2");
@@ -92,6 +93,7 @@ describe("a datacenter's servers", () => {
 			clock.advance(60_001);
 			if (router.route("dc2").join() !== order.join()) changed++;
 		}
+
 		// The seeds are fixed. An even distribution would give 100 for each server, and a new order for five out of six
 		// seeds.
 		for (const address of ["a", "b", "c"]) expect(firsts.get(address)).toBeGreaterThan(70);

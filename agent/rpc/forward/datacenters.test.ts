@@ -52,6 +52,7 @@ async function startDatacenters() {
 			datacenter,
 			endpointsOf: (name) => datacenters.endpointsOf(name),
 		}) as Required<Endpoints> & { readonly kv: Required<Endpoints["kv"]> };
+
 		await serve(endpoints, {
 			network: network.host(host),
 			clock,
@@ -64,6 +65,7 @@ async function startDatacenters() {
 				else await datacenters.spreadEvent(wanted, event);
 			},
 		});
+
 		pool.servers.push({ node: host, datacenter, address: `${host}:8300`, isAlive: true, coordinate: undefined });
 		return { endpoints, own, datacenters };
 	}
@@ -103,12 +105,14 @@ describe.each(["first", "client"] as const)("another datacenter, asked through t
 		expect((await settle(catalog.nodes(there))).value.map(({ node }) => node)).toEqual(["n1"]);
 		expect((await settle(catalog.nodes(read))).value).toEqual([]);
 		expect((await settle(health.service("web", there))).value).toHaveLength(1);
+
 		const id = await settle(
 			session.create(
 				{ name: "", node: "n1", behavior: "", lockDelayMs: 0, ttl: "", nodeChecks: [], serviceChecks: [] },
 				writeThere,
 			),
 		);
+
 		expect((await settle(session.list(there))).value.map((each) => each.id)).toEqual([id]);
 		expect((await settle(second.own.session.list(read))).value.map((each) => each.id)).toEqual([id]);
 		const get = { kind: "kv", verb: "get", key: "none", value: bytes(""), flags: 0n, index: 0, session: "" } as const;
@@ -118,6 +122,7 @@ describe.each(["first", "client"] as const)("another datacenter, asked through t
 		expect((await settle(operator.raftConfiguration(there))).servers).toHaveLength(1);
 		expect(await settle(status.leader("dc2"))).toBe("10.0.0.1:8300");
 		expect(await settle(catalog.datacenters())).toEqual(["dc1", "dc2"]);
+
 		if (who === "first") {
 			const wanted = { name: "deploy", payload: bytes("x"), nodeFilter: "", serviceFilter: "", tagFilter: "" };
 			await settle(event.fire(wanted, writeThere));
@@ -155,15 +160,18 @@ describe.each(["first", "client"] as const)("another datacenter, asked through t
 		const { endpoints, settle } = await asked();
 		const web = registration("n1", { service: serviceContent("web") });
 		await settle(endpoints.catalog.register(web, writeThere));
+
 		const failover = { nearestN: 0, datacenters: ["dc9", "dc2"], targets: null };
 		const service = queryService("web", { failover });
 		const template = { type: "", regexp: "", removeEmptyTags: false } as const;
 		await settle(
 			endpoints.query.create({ name: "web", session: "", token: "", template, service, dnsTtl: "7s" }, write),
 		);
+
 		const execution = await settle(endpoints.query.execute("web", { agentNode: "x" }, read));
 		expect(execution.value).toMatchObject({ datacenter: "dc2", failovers: 1, service: "web", dnsTtl: "7s" });
 		expect(execution.value?.instances.map(({ node }) => node.node)).toEqual(["n1"]);
+
 		// If no datacenter has an instance, the result names the last one that was queried.
 		await settle(endpoints.catalog.deregister({ node: "n1" }, writeThere));
 		const empty = await settle(endpoints.query.execute("web", { agentNode: "x" }, read));
@@ -184,6 +192,7 @@ it("an unreachable server is skipped immediately, and a blocking query on it end
 			coordinate: undefined,
 		})),
 	];
+
 	for (let count = 0; count < 6; count++)
 		expect((await settle(first.endpoints.kv.get("a", there))).value?.value).toEqual(bytes("1"));
 	const waiting = first.endpoints.kv.get("a", { ...there, minIndex: 100, maxWaitMs: 300_000 });

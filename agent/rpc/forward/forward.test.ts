@@ -51,6 +51,7 @@ describe("blocking queries over RPC", () => {
 	it("that are given up end at the server, too; a thousand have no timer each", async () => {
 		const waits: (() => void)[] = [];
 		const base = await startServer();
+
 		const endpoints: Endpoints = {
 			...base.endpoints,
 			kv: {
@@ -62,18 +63,22 @@ describe("blocking queries over RPC", () => {
 				},
 			},
 		};
+
 		const { clock } = base;
 		const network = new FakeNetwork({ clock });
 		await serve(endpoints, { network: network.host(serverHost), clock, host: serverHost, port: 8300 });
+
 		const client = createClientEndpoints({ network: network.host("10.0.0.2"), clock, servers: [serverAddress] });
 		const ends = Array.from({ length: 1_000 }, () => new AbortController());
 		const asked = ends.map(({ signal }) =>
 			client.kv.get("a", { ...read, minIndex: 1_000, maxWaitMs: 300_000, signal }).catch((error: Error) => error),
 		);
 		for (let tries = 0; tries < 100 && waits.length < ends.length; tries++) await clock.advanceAsync(1);
+
 		expect(waits).toHaveLength(1_000);
 		expect(clock.pendingCount).toBeLessThan(100);
 		for (const end of ends) end.abort();
+
 		const outcomes = await during(clock, Promise.all(asked));
 		expect(new Set(outcomes.map((each) => (each as { code?: string }).code))).toEqual(new Set(["WAIT_ABORTED"]));
 		await clock.advanceAsync(5);
@@ -91,6 +96,7 @@ describe("a client", () => {
 	it("goes to the next server when one cannot be reached, and stays there", async () => {
 		const { clock, network, endpoints, clientNetwork } = await startPair();
 		const asked: string[] = [];
+
 		const counted = (to: string): Endpoints => ({
 			...endpoints,
 			status: {
@@ -101,11 +107,17 @@ describe("a client", () => {
 				},
 			},
 		});
+
 		for (const host of ["10.0.0.3", "10.0.0.4"])
 			await serve(counted(host), { network: network.host(host), clock, host, port: 8300 });
-		const client = createClientEndpoints({ network: clientNetwork, clock, servers: ["10.0.0.3:8300", "10.0.0.4:8300"] });
+		const client = createClientEndpoints({
+			network: clientNetwork,
+			clock,
+			servers: ["10.0.0.3:8300", "10.0.0.4:8300"],
+		});
 		const first = await during(clock, client.status.leader());
 		network.crash(first);
+
 		const second = await during(clock, client.status.leader(), { limitMs: 10_000 });
 		expect(second).not.toBe(first);
 		await during(clock, client.status.leader());
@@ -116,6 +128,7 @@ describe("a client", () => {
 		const { clock, network, endpoints, clientNetwork } = await startPair();
 		let cutOff: string | undefined;
 		const hosts = ["10.0.0.3", "10.0.0.4"];
+
 		for (const host of hosts) {
 			const get: Endpoints["kv"]["get"] = async (key, options) => {
 				if (host === cutOff) throw new DiscoError("NO_LEADER", "No cluster leader");
@@ -125,7 +138,12 @@ describe("a client", () => {
 			const own = { ...endpoints, kv: { ...endpoints.kv, get }, status: { ...endpoints.status, leader } };
 			await serve(own, { network: network.host(host), clock, host, port: 8300 });
 		}
-		const client = createClientEndpoints({ network: clientNetwork, clock, servers: hosts.map((host) => `${host}:8300`) });
+
+		const client = createClientEndpoints({
+			network: clientNetwork,
+			clock,
+			servers: hosts.map((host) => `${host}:8300`),
+		});
 		cutOff = await during(clock, client.status.leader());
 		expect(await during(clock, client.kv.get("a", read), { limitMs: 10_000 })).toMatchObject({ knownLeader: true });
 		expect(hosts.filter((host) => host !== cutOff)).toContain(await during(clock, client.status.leader()));
@@ -135,11 +153,13 @@ describe("a client", () => {
 		const { clock, network, endpoints, clientNetwork } = await startPair();
 		const servers: string[] = [];
 		const client = createClientEndpoints({ network: clientNetwork, clock, servers });
+
 		for (const host of ["10.0.0.3", "10.0.0.4", "10.0.0.5"]) {
 			const named = { ...endpoints, status: { ...endpoints.status, leader: async () => host } };
 			await serve(named, { network: network.host(host), clock, host, port: 8300 });
 			servers.push(`${host}:8300`);
 		}
+
 		const seen = new Set<string>();
 		for (let round = 0; round < 20; round++) {
 			seen.add(await during(clock, client.status.leader()));
@@ -155,6 +175,7 @@ describe("a client", () => {
 		const failed = watch(client.kv.get("a", read));
 		await clock.advanceAsync(6_500);
 		expect(failed.outcome).toBeUndefined();
+
 		await clock.advanceAsync(1_500);
 		expect(failed.outcome).toMatchObject(noLeader);
 		const operation = {
@@ -167,6 +188,7 @@ describe("a client", () => {
 			session: "",
 		} as const;
 		const written = watch(client.txn.run([operation], read));
+
 		await clock.advanceAsync(2_000);
 		expect(written.outcome).toBeUndefined();
 		view.leads = true;
@@ -178,6 +200,7 @@ describe("a client", () => {
 	it("repeats a read whose connection broke, but never a write that may have been done", async () => {
 		const { clock, network, endpoints, client } = await startPair();
 		let calls = 0;
+
 		const breaking: Endpoints = {
 			...endpoints,
 			kv: {
@@ -193,6 +216,7 @@ describe("a client", () => {
 				},
 			},
 		};
+
 		await serve(breaking, { network: network.host("10.0.0.3"), clock, host: "10.0.0.3", port: 8300 });
 		const servers = ["10.0.0.3:8300", serverAddress];
 		const other = createClientEndpoints({ network: network.host("10.0.0.9"), clock, servers });
@@ -200,6 +224,7 @@ describe("a client", () => {
 		await during(clock, client.status.leader());
 		calls = 0;
 		await serve(breaking, { network: network.host("10.0.0.3"), clock, host: "10.0.0.3", port: 8300 });
+
 		const writer = createClientEndpoints({ network: network.host("10.0.0.8"), clock, servers: ["10.0.0.3:8300"] });
 		await expect(during(clock, writer.kv.write(set("a"), write), { limitMs: 10_000 })).rejects.toMatchObject({
 			code: "CONNECTION_LOST",
@@ -227,11 +252,13 @@ describe("a follower", () => {
 		await during(clock, routed.kv.write(set("a", "leader's"), write));
 		expect(own.store.kvGet("a").value).toBeUndefined();
 		expect(leader.store.kvGet("a").value).toBeDefined();
+
 		const heldBy = async (consistency: "default" | "consistent" | "stale") =>
 			(await during(clock, routed.kv.get("a", { ...read, consistency }))).value?.value;
 		expect(await heldBy("default")).toEqual(bytes("leader's"));
 		expect(await heldBy("consistent")).toEqual(bytes("leader's"));
 		expect(await heldBy("stale")).toBeUndefined();
+
 		await during(clock, routed.catalog.register(registration("n1"), write));
 		const id = await during(
 			clock,
@@ -240,6 +267,7 @@ describe("a follower", () => {
 				write,
 			),
 		);
+
 		expect(await during(clock, routed.session.renew(id, write))).toMatchObject({ id });
 		const outcome = await during(
 			clock,
@@ -248,6 +276,7 @@ describe("a follower", () => {
 				consistency: "stale",
 			}),
 		);
+
 		expect(outcome.errors).toEqual([]);
 		expect(leader.store.kvGet("t").value).toBeDefined();
 	});
@@ -275,6 +304,7 @@ describe("a follower", () => {
 		);
 		const ask = async (maxStaleMs: number) =>
 			(await during(clock, routed.kv.get("a", { ...read, consistency: "stale", maxStaleMs }))).value;
+
 		expect(await ask(1_000)).toBeUndefined();
 		expect(await ask(500)).toBeDefined();
 	});
@@ -318,6 +348,7 @@ describe("on a real network", () => {
 it("a client asks the leader for what is staler than it may be", async () => {
 	const { clock, network, endpoints, clientNetwork } = await startPair();
 	const asked: string[] = [];
+
 	const behind: Endpoints = {
 		...endpoints,
 		kv: {
@@ -328,6 +359,7 @@ it("a client asks the leader for what is staler than it may be", async () => {
 			},
 		},
 	};
+
 	await serve(behind, { network: network.host("10.0.0.3"), clock, host: "10.0.0.3", port: 8300 });
 	const client = createClientEndpoints({ network: clientNetwork, clock, servers: ["10.0.0.3:8300"] });
 	const ask = (maxStaleMs: number) => during(clock, client.kv.get("a", { ...read, consistency: "stale", maxStaleMs }));
@@ -352,24 +384,30 @@ describe("an unchanged reply", () => {
 	it("is not kept beyond so many questions and bytes", () => {
 		const cache = createReplyCache();
 		const bytesOf = (size: number, filled: number) => new Uint8Array(size).fill(filled);
+
 		function* make() {
 			yield;
 			return {};
 		}
+
 		const answerTo = (question: string, encoded: Uint8Array) =>
 			withoutPause(cache.getOrDecode(question, encoded, make));
 		const small = answerTo("small", bytesOf(10, 1));
 		expect(answerTo("small", bytesOf(10, 1))).toBe(small);
+
 		const changed = answerTo("small", bytesOf(10, 2));
 		expect(changed).not.toBe(small);
 		for (let at = 0; at < 4_095; at++) answerTo(`other ${at}`, bytesOf(1, 1));
 		expect(answerTo("small", bytesOf(10, 2))).toBe(changed);
+
 		for (let at = 0; at < 4_096; at++) answerTo(`another ${at}`, bytesOf(1, 1));
 		const again = answerTo("small", bytesOf(10, 2));
 		expect(again).not.toBe(changed);
+
 		const mib = 1024 * 1024;
 		for (const question of ["large", "larger", "largest"]) answerTo(question, bytesOf(15 * mib, 1));
 		expect(answerTo("small", bytesOf(10, 2))).not.toBe(again);
+
 		const huge = answerTo("huge", bytesOf(17 * mib, 1));
 		expect(answerTo("huge", bytesOf(17 * mib, 1))).not.toBe(huge);
 	});

@@ -91,9 +91,11 @@ async function* inChunks(content: Uint8Array, random: Random): AsyncGenerator<Ui
 function connectionWith(content: Uint8Array, random: Random) {
 	let written = 0;
 	let close: () => void = () => undefined;
+
 	const closed = new Promise<void>((resolve) => {
 		close = resolve;
 	});
+
 	const connection: Connection = {
 		remote: { host: "10.0.0.9", port: 1 },
 		incoming: inChunks(content, random),
@@ -102,6 +104,7 @@ function connectionWith(content: Uint8Array, random: Random) {
 		},
 		close: async () => close(),
 	};
+
 	return { connection, closed, writtenBytes: () => written };
 }
 
@@ -112,6 +115,7 @@ describe("malformed bytes", () => {
 		const { endpoints, clock, log } = await startServer();
 		const { index } = await endpoints.kv.get("a", read).then(({ index: at }) => ({ index: at }));
 		await endpoints.catalog.register(registration("n1", { service: serviceContent("web", { id: "web-1" }) }), write);
+
 		let accept: (connection: Connection) => void = () => undefined;
 		const network: Network = {
 			bindDatagram: () => Promise.reject(noNetwork),
@@ -121,10 +125,12 @@ describe("malformed bytes", () => {
 				return { local, close: async () => undefined };
 			},
 		};
+
 		await serve(endpoints, { network, clock, host: "10.0.0.1", port: 8300 });
 		const random = fakeRandom(78);
 		const timersBefore = clock.pendingCount;
 		let answeredBytes = 0;
+
 		for (let count = 0; count < cases; count++) {
 			const contents = Array.from({ length: between(random, 1, 4) }, () => pick(requests, random));
 			const kind = pick([4, 4, 4, 4, 0, 5, between(random, 0, 255)], random);
@@ -137,6 +143,7 @@ describe("malformed bytes", () => {
 			answeredBytes += writtenBytes();
 			if (count % 100 === 0) await clock.advanceAsync(1_100);
 		}
+
 		await clock.advanceAsync(2_000);
 		// Some requests got replies, and their blocking queries have ended.
 		expect(answeredBytes).toBeGreaterThan(cases * 50);
@@ -160,6 +167,7 @@ describe("malformed bytes", () => {
 			(to: ReturnType<typeof createClientEndpoints>) =>
 				to.txn.run([{ kind: "kv", verb: "get", key: "a", value: bytes(""), flags: 0n, index: 0, session: "" }], read),
 		];
+
 		for (let count = 0; count < cases / 5; count++) {
 			const network: Network = {
 				bindDatagram: () => Promise.reject(noNetwork),
@@ -171,6 +179,7 @@ describe("malformed bytes", () => {
 			outcomes++;
 			await client.close();
 		}
+
 		expect(outcomes).toBe(cases / 5);
 		expect(clock.pendingCount).toBe(0);
 	});

@@ -23,7 +23,10 @@ async function startTwo(first: (clock: FakeClock, kv: Endpoints["kv"]) => Partia
 	await serve(endpoints, { network: network.host(next), clock, host: next, port: 8300 });
 	await during(clock, endpoints.kv.write(set("1"), write));
 	const parts = { network: network.host(asker), clock, servers: [`${previous}:8300`] };
-	const follower = createClientEndpoints(parts, { own: endpoints, leaderAddress: () => view.leader && `${view.leader}:8300` });
+	const follower = createClientEndpoints(parts, {
+		own: endpoints,
+		leaderAddress: () => view.leader && `${view.leader}:8300`,
+	});
 	return { clock, view, endpoints, changed, parts, follower };
 }
 

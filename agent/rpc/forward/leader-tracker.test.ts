@@ -15,6 +15,7 @@ async function startServers(seed: number) {
 	const { clock, network, endpoints, clientNetwork, during } = await startPair();
 	const asked: string[] = [];
 	const view = { leader: "10.0.0.4:8300" };
+
 	for (const host of hosts) {
 		const noting: Endpoints = {
 			...endpoints,
@@ -33,14 +34,17 @@ async function startServers(seed: number) {
 		};
 		await serve(noting, { network: network.host(host), clock, host, port: 8300 });
 	}
+
 	const servers = hosts.map((host) => `${host}:8300`);
 	const client = createClientEndpoints({ network: clientNetwork, clock, random: fakeRandom(seed), servers });
+
 	/** Returns the requests that the servers received during the call. */
 	async function asks(call: () => Promise<unknown>): Promise<string[]> {
 		asked.length = 0;
 		await during(call());
 		return [...asked];
 	}
+
 	return { client, clock, network, view, asks };
 }
 

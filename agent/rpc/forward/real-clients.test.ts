@@ -66,11 +66,13 @@ async function start(keyringPool?: () => KeyringPool | undefined) {
 	});
 	const withKeys = { ...endpoints, operator: { ...endpoints.operator, keyring } };
 	const served = { methods: createServedMethods(withKeys, options), onRaft: async () => undefined };
+
 	await listenOnServerPort({ network, clock, host: "10.0.0.1", port: 8300, ...served });
 	function call<Argument, Reply>(method: Method<Argument, Reply>, argument: Partial<Argument>): Promise<Reply> {
 		const question = { method, argument: { ...method.argument.zero, ...argument }, timeoutMs: 1_000 };
 		return during(clock, callServer({ network, clock }, "10.0.0.1:8300", question));
 	}
+
 	return { endpoints, call };
 }
 
@@ -84,6 +86,7 @@ describe("Internal.KeyringOperation", () => {
 			{ WAN: true, ...listed, NumNodes: 3, Error: "" },
 			{ WAN: false, ...listed, NumNodes: 3, Error: "" },
 		]);
+
 		await call(methods.keyring, { Operation: "install", Key: key, LocalOnly: true });
 		expect(asked).toEqual([
 			["list-keys", "", 2],
@@ -137,6 +140,7 @@ describe("Catalog.ListServices", () => {
 			["n1", serviceContent("web", { id: "web-2", tags: ["c"] })],
 			["n2", serviceContent("db", { tags: ["a"] })],
 		] as const;
+
 		for (const [node, service] of instances) await endpoints.catalog.register(registration(node, { service }), write);
 		const services = async (Filter: string) => (await call(methods.services, { Filter })).Services;
 		expect(await services("a")).toEqual([

@@ -36,6 +36,7 @@ it.each([
 	const operation = { kind: "kv", verb, key: "a", value: new Uint8Array() } as TxnOperation;
 	const options = { datacenter: "", token: "", consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
 	const outcome = txn?.run([operation], options).catch((error: DiscoError) => error.code);
+
 	await settle();
 	await clock.advance(1_000);
 	expect(await outcome).toBe(calls === 1 ? "CONNECTION_LOST" : "done");

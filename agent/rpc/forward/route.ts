@@ -74,7 +74,11 @@ function routeMethod(
 			return attempt(parameters.with(-1, shorter), shorter);
 		};
 
-		return hold.run(attemptWithRemainingWait, { isRead: isReadOnly(parameters), waitMs: remainingMs(), signal: options.signal });
+		return hold.run(attemptWithRemainingWait, {
+			isRead: isReadOnly(parameters),
+			waitMs: remainingMs(),
+			signal: options.signal,
+		});
 	}
 
 	return (...parameters) => {

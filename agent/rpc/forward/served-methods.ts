@@ -16,11 +16,11 @@ import { keyringServed } from "./families/keyring.ts";
 import { kvServed } from "./families/kv.ts";
 import { operatorServed } from "./families/operator.ts";
 import { queryServed } from "./families/query.ts";
-import { unsupportedMethods } from "./families/unsupported-methods.ts";
 import { sessionServed } from "./families/session.ts";
 import { statusServed } from "./families/status.ts";
 import { timelineServed } from "./families/timeline.ts";
 import { txnServed } from "./families/txn.ts";
+import { unsupportedMethods } from "./families/unsupported-methods.ts";
 
 export type FireEvent = (datacenter: string, event: EncodedEvent) => Promise<void>;
 

@@ -25,6 +25,7 @@ async function start() {
 	const { endpoints, clock, store } = server;
 	const grpc = createGrpcService(endpoints);
 	store.observe({ restored: () => grpc.restored() });
+
 	const listener = await listenOnServerPort({
 		network: nodeNetwork,
 		clock: nodeClock,
@@ -34,13 +35,16 @@ async function start() {
 		onRaft: async () => undefined,
 		onGrpc: (connection) => grpc.serve(connection),
 	});
+
 	ends.push(
 		() => grpc.close(),
 		() => listener.close(),
 	);
+
 	// The state uses this clock to wake waiting queries.
 	const ticking = setInterval(() => clock.advance(1), 1);
 	ends.push(() => clearInterval(ticking));
+
 	return { ...server, grpc, listener, session: await sessionTo(listener) };
 }
 
@@ -88,6 +92,7 @@ class Call extends Subscriber {
 		});
 		this.stream.on("error", () => undefined);
 		this.status = waitForStatus(this.stream);
+
 		const message = encodeSubscribeRequest({ key: "web", ...request });
 		const head = Buffer.alloc(5);
 		head.writeUInt32BE(message.length, 1);
@@ -160,12 +165,14 @@ describe("the server port, first byte 8", () => {
 		const { session, store, grpc } = await start();
 		expect(await new Call(session, { topic: 7 }).read().status).toBe(3);
 		expect(await new Call(session, { datacenter: "dc9" }).read().status).toBe(2);
+
 		const stale = new Call(session, {}).read();
 		await stale.until(() => stale.index > 0);
 		const snapshot = [...store.snapshot().records];
 		const restore = store.restore();
 		for (const record of snapshot) restore.add(record);
 		restore.finish();
+
 		expect(await stale.status).toBe(10);
 		const last = new Call(session, {}).read();
 		await last.until(() => last.index > 0);
@@ -184,6 +191,7 @@ describe("the server port, first byte 8", () => {
 			for await (const part of stream) parts.push(part);
 			return [await status, Buffer.concat(parts).toString("hex")];
 		};
+
 		const peering = "/hashicorp.consul.internal.peering.PeeringService";
 		expect(await ask(`${peering}/PeeringList`)).toEqual([0, "00000000021001"]);
 		expect(await ask(`${peering}/PeeringRead`)).toEqual([0, "0000000000"]);
@@ -193,6 +201,7 @@ describe("the server port, first byte 8", () => {
 	it("ends connections that bring anything else", async () => {
 		const { listener, session } = await start();
 		const recorded = await recordClientBytes((socket) => new Call(connectOver(socket), {}));
+
 		await fc.assert(
 			fc.asyncProperty(
 				fc.nat(recorded.length - 1),
@@ -208,6 +217,7 @@ describe("the server port, first byte 8", () => {
 			),
 			{ numRuns: process.env["DISCO_EXPLORE"] === undefined ? 100 : 5_000 },
 		);
+
 		const call = new Call(session, {}).read();
 		await call.until(() => call.index > 0);
 	});
@@ -230,9 +240,11 @@ async function recordClientBytes(act: (socket: Duplex) => void): Promise<Buffer>
 			this.emit("written");
 		},
 	});
+
 	act(socket);
 	while (Buffer.concat(written).length < 100) await once(socket, "written");
 	await new Promise((resolve) => setImmediate(resolve));
 	socket.destroy();
+
 	return Buffer.concat(written);
 }

@@ -7,7 +7,9 @@ export function registerUpdate(instance: InstanceRecord) {
 	return { Op: catalogOps.register, CheckServiceNode: instanceMessage(instance) };
 }
 
-/** Returns the update for an instance that was removed. It has no checks, because subscribers only look at the names. */
+/**
+ * Returns the update for an instance that was removed. It has no checks, because subscribers only look at the names.
+ */
 export function deregisterUpdate(instance: InstanceRecord) {
 	return { Op: catalogOps.deregister, CheckServiceNode: instanceMessage({ ...instance, checks: [] }) };
 }

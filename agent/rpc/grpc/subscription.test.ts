@@ -119,6 +119,7 @@ describe("a subscription", () => {
 	it("sends a long list in parts, and a long change as a new snapshot", async () => {
 		const server = await start();
 		const meta = (text: string) => ({ long: text.repeat(25_000) });
+
 		const all = async (text: string) => {
 			for (let i = 0; i < 8; i++)
 				await server.endpoints.catalog.register(
@@ -126,10 +127,12 @@ describe("a subscription", () => {
 					write,
 				);
 		};
+
 		await all("x");
 		const subscriber = new PulledSubscriber(server.subscriptions, {});
 		await takeAll(subscriber, server);
 		expect(subscriber.kinds).toEqual(["part", "part", "part", "end-of-snapshot"]);
+
 		await all("y");
 		await takeAll(subscriber, server);
 		expect(subscriber.kinds.slice(4)).toEqual(["new-snapshot", "part", "part", "part", "end-of-snapshot"]);
@@ -140,11 +143,13 @@ describe("a subscription", () => {
 		const server = await start();
 		await server.endpoints.catalog.register(registration("n1", { service: web("web-1") }), write);
 		const configEntries = [{ topic: 3 }, { topic: 8, key: undefined }];
+
 		for (const request of [{ topic: topics.serviceHealthConnect }, { peerName: "east" }, ...configEntries]) {
 			const subscriber = new PulledSubscriber(server.subscriptions, request);
 			await takeAll(subscriber, server);
 			expect(subscriber.kinds).toEqual(["end-of-snapshot"]);
 		}
+
 		for (const [request, code] of [
 			[{ topic: 0 }, "SUBSCRIPTION_INVALID"],
 			[{ topic: 7 }, "SUBSCRIPTION_INVALID"],
@@ -226,10 +231,12 @@ describe("any changes", () => {
 				const eager = new PulledSubscriber(server.subscriptions, {});
 				const slow = new PulledSubscriber(server.subscriptions, {});
 				const replies = new Map<number, View>();
+
 				const note = () => {
 					const { index, value } = withoutPause(store.serviceInstances("web"));
 					replies.set(index, viewOf(value));
 				};
+
 				note();
 				for (const each of steps) {
 					if (each.kind === "register") await endpoints.catalog.register(each.registration, write);
@@ -239,8 +246,10 @@ describe("any changes", () => {
 					else await takeAll(eager, server);
 					note();
 				}
+
 				await takeAll(eager, server);
 				await takeAll(slow, server);
+
 				for (const { told, view } of [eager, slow]) {
 					for (const { index, view: then } of told) expect(then).toEqual(replies.get(index));
 					expect(told.map(({ index }) => index)).toEqual(told.map(({ index }) => index).sort((a, b) => a - b));

@@ -17,9 +17,11 @@ it("finds the same frames however the stream is cut", () => {
 				const length = header.type === "data" ? body.length : 7;
 				return { header: { ...header, length }, body: header.type === "data" ? [...body] : [] };
 			});
+
 			const bytes = Buffer.concat(wanted.flatMap(({ header, body }) => [encodeFrame(header), Uint8Array.from(body)]));
 			const found: { header: FrameHeader; body: number[] }[] = [];
 			let body: number[] = [];
+
 			const reader = new FrameReader({
 				onHeader: ({ type, length }) => (type === "data" ? length : 0),
 				onBody: (_, part) => {
@@ -30,6 +32,7 @@ it("finds the same frames however the stream is cut", () => {
 					body = [];
 				},
 			});
+
 			let from = 0;
 			for (const cut of [...cuts.sort((a, b) => a - b), bytes.length]) {
 				reader.push(bytes.subarray(from, cut));

@@ -29,7 +29,8 @@ export class FrameReader {
 	/** Fails with `YAMUX_INVALID`, or with any error of the handler. Do not call it again after an error. */
 	push(chunk: Uint8Array): void {
 		for (let offset = 0; offset < chunk.length; )
-			offset = this.#header === undefined ? this.#takeHeader(chunk, offset) : this.#takeBody(this.#header, chunk, offset);
+			offset =
+				this.#header === undefined ? this.#takeHeader(chunk, offset) : this.#takeBody(this.#header, chunk, offset);
 	}
 
 	/** Reads header bytes from the chunk, and returns the offset after them. */

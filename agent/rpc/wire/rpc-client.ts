@@ -60,7 +60,8 @@ export class RpcClient {
 		} finally {
 			this.#blockingStreams.delete(stream);
 			const isCurrentSession = session === this.#session && !this.#closed;
-			if (stream.isUsable && isCurrentSession && this.#idleStreams.length < idleStreamsMax) this.#idleStreams.push(stream);
+			if (stream.isUsable && isCurrentSession && this.#idleStreams.length < idleStreamsMax)
+				this.#idleStreams.push(stream);
 			else void stream.close();
 		}
 	}
@@ -103,7 +104,8 @@ export class RpcClient {
 	}
 
 	#acquireStream(session: YamuxSession): RpcStream {
-		for (let idle = this.#idleStreams.pop(); idle !== undefined; idle = this.#idleStreams.pop()) if (idle.isUsable) return idle;
+		for (let idle = this.#idleStreams.pop(); idle !== undefined; idle = this.#idleStreams.pop())
+			if (idle.isUsable) return idle;
 		return new RpcStream(session.open(), this.#deadlines);
 	}
 

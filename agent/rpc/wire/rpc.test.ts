@@ -122,6 +122,7 @@ async function setUp(queue?: FairQueue) {
 	const network = new FakeNetwork({ clock });
 	const server = network.host("10.0.0.1");
 	const raft: string[] = [];
+
 	await listenOnServerPort({
 		network: server,
 		clock,
@@ -133,13 +134,16 @@ async function setUp(queue?: FairQueue) {
 			for await (const chunk of connection.incoming) raft.push(Buffer.from(chunk).toString());
 		},
 	});
+
 	const host = network.host("10.0.0.2");
 	const client = new RpcClient({ network: host, clock, to: { host: "10.0.0.1", port: 8300 } });
+
 	async function during<Value>(promise: Promise<Value>): Promise<Value> {
 		promise.catch(() => undefined);
 		for (let tries = 0; tries < 50; tries++) await clock.advanceAsync(1);
 		return promise;
 	}
+
 	return { clock, client, during, host, raft };
 }
 
@@ -173,6 +177,7 @@ describe("the server port", () => {
 			while (!isOver) await Promise.all([clock.advanceAsync(1), nextTurn()]);
 			return outcome;
 		}
+
 		const anything: Codec<Value> = { zero: null, write: writeValue, read: readValue };
 		const texts = Array.from({ length: 100_000 }, (_, at) => `t${at}`);
 		expect(await call(anything, texts)).toEqual(texts);
@@ -217,18 +222,22 @@ describe("the server port", () => {
 			encode(methods.leader.argument, { ...query, Datacenter: `dc${Seq}` }),
 		]);
 		const replies: Uint8Array[] = [];
+
 		const reading = (async () => {
 			for await (const chunk of connection.incoming) replies.push(chunk);
 		})();
+
 		for (const byte of Buffer.concat([Uint8Array.of(0), ...calls.flat()])) {
 			await during(connection.write(Uint8Array.of(byte)));
 		}
+
 		await clock.advanceAsync(100);
 		const wanted = [1, 2, 3].flatMap((Seq) => [
 			encode(responseHeader, { ServiceMethod: "Status.Leader", Seq, Error: "" }),
 			encode(methods.leader.reply, `dc${Seq}:8300`),
 		]);
 		expect(Buffer.concat(replies)).toEqual(Buffer.concat(wanted));
+
 		await connection.close();
 		await clock.advanceAsync(100);
 		await reading;
@@ -263,13 +272,16 @@ describe("the server port", () => {
 		const network = new FakeNetwork({ clock });
 		const [here, there] = [network.host("10.0.0.1"), network.host("10.0.0.2")];
 		let finish: () => void = () => {};
+
 		const written = new Promise<void>((resolve) => {
 			finish = resolve;
 		});
+
 		const write = served(methods.kvApply, async () => {
 			await written;
 			return true;
 		});
+
 		const read = { ...served(methods.leader, () => new Promise<string>(() => {})), isRead: true } as const;
 		const listener = await listenOnServerPort({
 			network: here,
@@ -284,20 +296,25 @@ describe("the server port", () => {
 			client.call(methods.kvApply, methods.kvApply.argument.zero, { timeoutMs: 10_000 }),
 			client.call(methods.leader, query, { timeoutMs: 10_000 }),
 		];
+
 		await clock.advanceAsync(10);
 		let isClosed = false;
+
 		const closed = listener.close().then(() => {
 			isClosed = true;
 		});
+
 		await clock.advanceAsync(100);
 		expect(isClosed).toBe(false);
 		const late = client.call(methods.kvApply, methods.kvApply.argument.zero, { timeoutMs: 1_000 });
 		late.catch(() => undefined);
 		await clock.advanceAsync(100);
 		await expect(late).rejects.toMatchObject({ code: "CONNECTION_REFUSED" });
+
 		finish();
 		await clock.advanceAsync(100);
 		expect(await calls[0]).toBe(true);
+
 		await closed;
 		calls[1]?.catch(() => undefined);
 	});

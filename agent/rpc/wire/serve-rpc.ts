@@ -7,7 +7,7 @@ import { CallEnd, consulErrorText } from "../../endpoints/index.ts";
 import type { FairQueue, QueuedRequest } from "../../util/fair-queue/index.ts";
 import type { Parse } from "../../util/stream/index.ts";
 import { encodeMessage } from "./message.ts";
-import { type ParsedArgument, argumentParser, messageParser } from "./message-parser.ts";
+import { argumentParser, messageParser, type ParsedArgument } from "./message-parser.ts";
 import { MessageReader, type MessageSource } from "./message-reader.ts";
 import { OpenWrites } from "./open-writes.ts";
 import {

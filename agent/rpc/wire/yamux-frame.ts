@@ -41,7 +41,12 @@ export function decodeFrame(bytes: Uint8Array, offset = 0): FrameHeader {
 			`received an unsupported yamux frame (version ${version}, type ${typeNumber})`,
 		);
 
-	return { type, flags: firstWord & 0xffff, stream: readUint32(bytes, offset + 4), length: readUint32(bytes, offset + 8) };
+	return {
+		type,
+		flags: firstWord & 0xffff,
+		stream: readUint32(bytes, offset + 4),
+		length: readUint32(bytes, offset + 8),
+	};
 }
 
 function writeUint32(bytes: Uint8Array, offset: number, value: number): void {

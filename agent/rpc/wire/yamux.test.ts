@@ -60,17 +60,21 @@ describe("a session", () => {
 					const streams = contents.map(() => client.open());
 					await run();
 					expect(accepted.map(({ id }) => id)).toEqual(sizes.map((_, at) => 2 * at + 1));
+
 					const echoes = accepted.map(async (stream) => {
 						for await (const chunk of stream.incoming) await stream.write(chunk);
 						stream.closeWrite();
 					});
+
 					const writes = streams.map(async (stream, at) => {
 						await stream.write(contents[at] as Uint8Array);
 						stream.closeWrite();
 					});
+
 					const reads = streams.map(all);
 					for (let tries = 0; tries < 40; tries++) await run();
 					await Promise.all([...writes, ...echoes]);
+
 					const back = await Promise.all(reads);
 					expect(back.map((each) => each.length)).toEqual(sizes);
 					expect(back.every((each, at) => each.every((byte) => byte === at + 1))).toBe(true);
@@ -85,9 +89,11 @@ describe("a session", () => {
 		const { client, accepted, run } = await sessions();
 		const stream = client.open();
 		let written = false;
+
 		const writing = stream.write(new Uint8Array(windowBytes + 1)).then(() => {
 			written = true;
 		});
+
 		for (let tries = 0; tries < 20; tries++) await run();
 		expect(written).toBe(false);
 		const reading = all(accepted[0] as YamuxStream);
@@ -95,6 +101,7 @@ describe("a session", () => {
 		await writing;
 		stream.closeWrite();
 		for (let tries = 0; tries < 20; tries++) await run();
+
 		expect((await reading).length).toBe(windowBytes + 1);
 	});
 
@@ -127,12 +134,14 @@ describe("a session", () => {
 		const stream = client.open();
 		await stream.write(Uint8Array.of(1));
 		await clock.advanceAsync(900);
+
 		// Any data that arrives restarts the wait.
 		await far.write(encodeFrame({ type: "ping", flags: 1, stream: 0, length: 7 }));
 		await clock.advanceAsync(200);
 		await stream.write(Uint8Array.of(2));
 		await clock.advanceAsync(5_900);
 		expect(client.isOpen).toBe(true);
+
 		await clock.advanceAsync(2_000);
 		expect(client.isOpen).toBe(false);
 		await expect(all(stream)).rejects.toMatchObject({ code: "CONNECTION_LOST" });

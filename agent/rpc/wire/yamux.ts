@@ -112,7 +112,8 @@ export class YamuxSession {
 	#addStream(id: number): YamuxStream {
 		const stream = new YamuxStream(
 			{
-				data: (streamId, bytes) => this.#send({ type: "data", flags: 0, stream: streamId, length: bytes.length }, bytes),
+				data: (streamId, bytes) =>
+					this.#send({ type: "data", flags: 0, stream: streamId, length: bytes.length }, bytes),
 				grant: (streamId, length) => this.#send({ type: "window", flags: 0, stream: streamId, length }),
 				finish: (streamId) => this.#send({ type: "window", flags: flags.fin, stream: streamId, length: 0 }),
 				forget: (streamId) => void this.#streams.delete(streamId),
@@ -257,7 +258,8 @@ export class YamuxSession {
 	 * ends.
 	 */
 	#probe(intervalsLeft = probeIntervals): void {
-		if (intervalsLeft === probeIntervals) this.#send({ type: "ping", flags: flags.syn, stream: 0, length: this.#nextPingValue++ });
+		if (intervalsLeft === probeIntervals)
+			this.#send({ type: "ping", flags: flags.syn, stream: 0, length: this.#nextPingValue++ });
 		this.#silenceTimer = this.#clock.after(silenceMs, () => {
 			this.#silenceTimer = undefined;
 			if (this.#hasReceived) {

@@ -47,7 +47,8 @@ export function openAuditFile(
 		const nowMs = clock.nowMs();
 		// The new name must sort after the other names from the same millisecond, even if the first of them has been
 		// removed.
-		const newest = rotatedFileNames([...names], stem, extension).findLast((each) => each.startsWith(`${stem}-${nowMs}`)) ?? "";
+		const newest =
+			rotatedFileNames([...names], stem, extension).findLast((each) => each.startsWith(`${stem}-${nowMs}`)) ?? "";
 		let count = 0;
 		while (rotatedFileName(stem, extension, nowMs, count) <= newest) count++;
 		const name = rotatedFileName(stem, extension, nowMs, count);

@@ -19,6 +19,7 @@ function start() {
 		sent: [] as Backup[],
 		state: undefined as BackupState | undefined,
 	};
+
 	scheduleBackups({
 		config: () => (world.isOn ? { dir: "", intervalMs: 10 * minuteMs, retain: 3, command: "send" } : undefined),
 		leads: () => world.leads,
@@ -40,6 +41,7 @@ function start() {
 		clock,
 		logger: silentLogger,
 	});
+
 	return { world, clock, pass: (minutes: number) => clock.advanceAsync(minutes * minuteMs) };
 }
 

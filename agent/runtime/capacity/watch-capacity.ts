@@ -67,7 +67,9 @@ export function watchCapacity(deps: CapacityDependencies): Capacity {
 
 	metrics.gauge("state.size_bytes", () => store.sizeBytes);
 	metrics.gauge("state.quota_bytes", () => quotaBytes);
-	metrics.gauge("raft.can_write", () => Number([undefined, "disk-low"].includes(detectStorageFailure(engine, freeBytes))));
+	metrics.gauge("raft.can_write", () =>
+		Number([undefined, "disk-low"].includes(detectStorageFailure(engine, freeBytes))),
+	);
 	metrics.gauge("raft.disk_free_bytes", () => freeBytes);
 
 	const percent = () => Math.min(100, Math.floor((100 * quota.usedShare) / percentStep) * percentStep);

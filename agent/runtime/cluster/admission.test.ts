@@ -32,6 +32,7 @@ function setUp(
 	const asked: string[] = [];
 	const clock = new FakeClock();
 	const logger = createLogger({ level: "info", clock, write: (line) => lines.push(line) });
+
 	const parts = {
 		own: () => ["1", "2"].map((id) => ({ id, address: `10.0.0.${id}:8300`, voter: true })),
 		fetchPeerIds: async (address: string) => ids[address],
@@ -46,6 +47,7 @@ function setUp(
 		clock,
 		logger,
 	};
+
 	return { lines, asked, clock, ...createAdmission(parts) };
 }
 

@@ -14,6 +14,7 @@ function setUp(others: readonly ServerMember[], peers: Record<string, readonly s
 	const clock = new FakeClock();
 	const lines: string[] = [];
 	const seen = { begun: 0 };
+
 	const first = bootstrapUnlessClusterExists({
 		servers: () => [member("2", { bootstrap: true }), ...others],
 		selfId: "2",
@@ -29,6 +30,7 @@ function setUp(others: readonly ServerMember[], peers: Record<string, readonly s
 		clock,
 		logger: createLogger({ level: "info", clock, write: (line) => lines.push(line) }),
 	});
+
 	return { ...first, clock, seen, lines };
 }
 

@@ -24,6 +24,7 @@ async function world(servers: ServerMember[], fetchPeers = async (_: string): Pr
 	const clock = new FakeClock();
 	const begun: Configuration[] = [];
 	const lines: string[] = [];
+
 	const expected = awaitExpectedServers({
 		expect: 3,
 		servers: () => servers,
@@ -37,6 +38,7 @@ async function world(servers: ServerMember[], fetchPeers = async (_: string): Pr
 		clock,
 		logger: createLogger({ level: "info", clock, write: (line) => lines.push(line) }),
 	});
+
 	return { clock, begun, lines, expected, run: () => clock.advanceAsync(5_000) };
 }
 

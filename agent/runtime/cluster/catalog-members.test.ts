@@ -39,6 +39,7 @@ async function setUp(alive: readonly string[] = []) {
 		(await endpoints.health.node(name, read)).value.find(({ checkId }) => checkId === "serfHealth")?.status;
 	const firstIndex = log.state().lastIndex;
 	const lastIndex = () => log.state().lastIndex - firstIndex;
+
 	return { endpoints, members, statusOf, lastIndex };
 }
 
@@ -46,17 +47,21 @@ it("an agent is passing, critical when it fails, passing when it is back, and go
 	const { endpoints, members, statusOf, lastIndex } = await setUp();
 	await members.reconcile(agent("a", { status: "failed" }));
 	expect(lastIndex()).toBe(0);
+
 	await members.reconcile(agent("a"));
 	expect(await statusOf("a")).toBe("passing");
 	const { value } = await endpoints.catalog.node("a", read);
 	expect(value).toMatchObject({ node: { id: "id-a", address: "10.0.0.7" }, services: [] });
+
 	const before = lastIndex();
 	await members.reconcile(agent("a"));
 	expect(lastIndex()).toBe(before);
+
 	await members.reconcile(agent("a", { status: "failed" }));
 	expect(await statusOf("a")).toBe("critical");
 	await members.reconcile(agent("a"));
 	expect(await statusOf("a")).toBe("passing");
+
 	await members.reconcile(agent("a", { status: "left" }));
 	expect((await endpoints.catalog.node("a", read)).value).toBeUndefined();
 });
@@ -115,6 +120,7 @@ it("others in the pool have no place in the catalog; nodes that gossip kept go w
 	await members.reconcile(agent("far", { tags: { ...agent("far").tags, dc: "dc2" } }));
 	await members.reconcile(agent("s1", { status: "left" }));
 	expect(lastIndex()).toBe(0);
+
 	await members.reconcile(agent("a"));
 	const outside = {
 		node: "printer",
@@ -124,9 +130,11 @@ it("others in the pool have no place in the catalog; nodes that gossip kept go w
 		taggedAddresses: null,
 		meta: null,
 	};
+
 	await endpoints.catalog.register({ ...outside, skipNodeUpdate: false, checks: [] }, write);
 	await members.removeNonMembers([agent("A")]);
 	expect((await endpoints.catalog.nodes(read)).value.map(({ node }) => node)).toEqual(["a", "printer"]);
+
 	await members.removeNonMembers([]);
 	expect((await endpoints.catalog.nodes(read)).value.map(({ node }) => node)).toEqual(["printer"]);
 });

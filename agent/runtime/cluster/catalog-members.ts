@@ -10,7 +10,7 @@ import type {
 	ServiceContent,
 } from "../../endpoints/index.ts";
 import type { AgentMemberRecord } from "../../local/index.ts";
-import { staleAddressesTag, serfHealth, serverService } from "../node-entry.ts";
+import { serfHealth, serverService, staleAddressesTag } from "../node-entry.ts";
 
 const readOptions: ReadOptions = { datacenter: "", token: "", consistency: "stale", minIndex: 0, maxWaitMs: 0 };
 
@@ -70,7 +70,8 @@ export function createCatalogMembers(parts: {
 		const isServer = tags["role"] === "consul" && tags["port"] !== undefined;
 		const service = isServer ? serverService(tags) : undefined;
 		const known = checks.find(({ checkId }) => checkId === check.checkId);
-		const hasService = service === undefined || existing?.services.some((each) => isSameService(each, service)) === true;
+		const hasService =
+			service === undefined || existing?.services.some((each) => isSameService(each, service)) === true;
 
 		const id = tags["id"] ?? "";
 		const previousId = existing?.node.id.toLowerCase() ?? "";
@@ -102,7 +103,8 @@ export function createCatalogMembers(parts: {
 			if (!isAgent(member, datacenter)) return;
 			// A failed node stays critical until its agent has corrected its service addresses, which may now belong to other
 			// containers.
-			if (member.status === "alive") return staleAddressesTag in member.tags ? undefined : setHealth(member, serfHealth);
+			if (member.status === "alive")
+				return staleAddressesTag in member.tags ? undefined : setHealth(member, serfHealth);
 
 			if (member.status === "failed")
 				return setHealth(member, { ...serfHealth, status: "critical", output: failedOutput });

@@ -17,6 +17,7 @@ function setUp({ aheadMs = 0, others }: { readonly aheadMs?: number; readonly ot
 	};
 	const lines: string[] = [];
 	const logger: Logger = { ...silentLogger, warn: (text) => void lines.push(text) };
+
 	const clock = createCommonClock({
 		clock: own,
 		others: () => given.others.map((_, at) => String(at)),
@@ -28,12 +29,14 @@ function setUp({ aheadMs = 0, others }: { readonly aheadMs?: number; readonly ot
 		isAlone: () => given.others.length === 0,
 		logger,
 	});
+
 	clock.begin();
 	/** Returns how far the common clock is ahead of the true time. */
 	const error = async () => {
 		await settle();
 		return clock.nowMs() - right.nowMs();
 	};
+
 	return { right, given, clock, lines, error };
 }
 
@@ -59,13 +62,16 @@ it("follows the others after a jump of its clock, and its own when it is right a
 	await right.advanceAsync(hourMs);
 	given.aheadMs = hourMs;
 	expect(clock.isCompared()).toBe(false);
+
 	right.advance(0);
 	expect(await error()).toBe(0);
 	expect(clock.isCompared()).toBe(true);
+
 	given.aheadMs = 3_000;
 	clock.nowMs();
 	right.advance(0);
 	expect(await error()).toBe(3_000);
+
 	clock.close();
 	expect(right.pendingCount).toBe(0);
 });

@@ -110,7 +110,9 @@ function readPassword(path: string): string {
 
 	const password = text.replace(/\r?\n$/, "");
 	if (password === "" || /[\r\n]/.test(password))
-		throw passwordFileError(`engine_password_file ${path} ${password === "" ? "is empty" : "has several lines"}; ${advice}`);
+		throw passwordFileError(
+			`engine_password_file ${path} ${password === "" ? "is empty" : "has several lines"}; ${advice}`,
+		);
 	return password;
 }
 

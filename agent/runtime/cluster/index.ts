@@ -3,7 +3,7 @@
  * and keeping members in the catalog). No other directory uses both.
  */
 export { type CommonClock, createCommonClock } from "./common-clock.ts";
-export { type EtcdEngine, createEtcdEngine } from "./etcd-engine.ts";
+export { createEtcdEngine, type EtcdEngine } from "./etcd-engine.ts";
 export { type Cluster, openCluster } from "./open-cluster.ts";
-export { type RaftEngine, createRaftEngine } from "./raft-engine.ts";
-export { aliveServers, serversInAllDatacenters, serverMember, serversInDatacenter } from "./server-member.ts";
+export { createRaftEngine, type RaftEngine } from "./raft-engine.ts";
+export { aliveServers, serverMember, serversInAllDatacenters, serversInDatacenter } from "./server-member.ts";

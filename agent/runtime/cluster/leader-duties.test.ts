@@ -18,14 +18,17 @@ it("registers the members again immediately after a snapshot was restored, and r
 		clock,
 		logger: silentLogger,
 	});
+
 	await clock.advanceAsync(59_000);
 	expect(calls).toEqual(["s1"]);
 	duties.restored();
 	await clock.advanceAsync(10);
 	expect(calls).toEqual(["s1", "s1"]);
+
 	await clock.advanceAsync(59_000);
 	expect(calls).toEqual(["s1", "s1"]);
 	await clock.advanceAsync(4_000);
 	expect(calls).toEqual(["s1", "s1", "s1", "remove"]);
+
 	duties.close();
 });

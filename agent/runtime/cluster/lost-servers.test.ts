@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
 import { autopilotDefaults } from "../../datacenter/operator.ts";
-import { type Command, encodeCommand, createStateMachine } from "../../fsm/index.ts";
+import { type Command, createStateMachine, encodeCommand } from "../../fsm/index.ts";
 import { StateStore } from "../../state/index.ts";
 import { serverService } from "../node-entry.ts";
 import { createLostServers } from "./lost-servers.ts";
@@ -16,20 +16,25 @@ function leader(services: readonly string[]) {
 	const store = newStore();
 	const machine = createStateMachine(store);
 	let index = 0;
+
 	const apply = (command: Command) => {
 		const result = machine.apply(++index, encodeCommand(command));
 		if (!result.ok) throw result.error;
 		return result.value;
 	};
+
 	apply({ kind: "autopilot", content: autopilotDefaults });
 	const node = { node: "s3", id, address: "10.0.0.3", datacenter: "dc1", taggedAddresses: null, meta: null };
+
 	for (const [at, name] of ["consul", ...services].entries()) {
 		const service = { ...serverService({ port: "8300" }), id: `${name}-${at}`, service: name };
 		apply({ kind: "register", registration: { ...node, skipNodeUpdate: false, service, checks: [] } });
 	}
+
 	const write: Parameters<typeof createLostServers>[0]["write"] = async (content, expected) =>
 		apply({ kind: "autopilot", content, index: expected });
 	const lost = createLostServers({ store, write, clock: new FakeClock(), logger: silentLogger });
+
 	return { lost, apply, machine, listed: () => store.autopilot().value?.lostServers ?? [] };
 }
 

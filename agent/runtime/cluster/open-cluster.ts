@@ -6,17 +6,17 @@ import type { CommandResult } from "../../fsm/index.ts";
 import type { AgentMemberRecord } from "../../local/index.ts";
 import type { Peer, ReplicatedLog } from "../../raft/index.ts";
 import { readIncarnation, withoutOtherIncarnations } from "../../security/identity/index.ts";
-import { createStandaloneRole } from "./standalone-role.ts";
 import { keepsFailedServers } from "./autopilot.ts";
 import { createCatalogMembers } from "./catalog-members.ts";
 import type { EtcdEngine } from "./etcd-engine.ts";
+import { createEtcdRole } from "./etcd-role.ts";
 import { type LeaderDuties, startLeaderDuties } from "./leader-duties.ts";
 import { createLostServers } from "./lost-servers.ts";
-import { createEtcdRole } from "./etcd-role.ts";
 import type { RaftEngine } from "./raft-engine.ts";
 import { createRaftRole } from "./raft-role.ts";
 import { type ServerMember, serversInDatacenter } from "./server-member.ts";
 import type { ServerRole } from "./server-role.ts";
+import { createStandaloneRole } from "./standalone-role.ts";
 
 /** This server's role in the cluster, as exposed to the rest of the agent. */
 export interface Cluster extends Omit<ServerRole, "duties" | "keeps" | "poolChanged"> {

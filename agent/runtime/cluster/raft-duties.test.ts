@@ -15,6 +15,7 @@ const record = (number: number) => ({
 function leaderOf(voters: readonly number[], members: readonly Parameters<typeof serverMember>[0][]) {
 	let servers: readonly Server[] = voters.map((id) => ({ id: `${id}`, address: `10.0.0.${id}:8300`, voter: true }));
 	const pool = new Map(members.map((member) => [member.tags["id"] ?? "", serverMember(member) as ServerMember]));
+
 	const duties = createRaftDuties({
 		selfId: "1",
 		log: {
@@ -37,6 +38,7 @@ function leaderOf(voters: readonly number[], members: readonly Parameters<typeof
 		clock: new FakeClock(),
 		logger: silentLogger,
 	});
+
 	return { duties, ids: () => servers.map(({ id }) => id) };
 }
 

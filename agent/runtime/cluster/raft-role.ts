@@ -210,7 +210,15 @@ function formCluster(deps: Dependencies, { isRunning }: RaftView): ClusterFormat
 	const bootstrapAlone = () => void log.bootstrap({ servers: [{ ...self, voter: true }] });
 	const joinsOthers = config.join.start.length + config.join.retry.length > 0;
 	if (config.bootstrap && joinsOthers && !hasLog())
-		first = bootstrapUnlessClusterExists({ servers, selfId: self.id, hasLog, fetchPeers, begin: bootstrapAlone, clock, logger });
+		first = bootstrapUnlessClusterExists({
+			servers,
+			selfId: self.id,
+			hasLog,
+			fetchPeers,
+			begin: bootstrapAlone,
+			clock,
+			logger,
+		});
 	else if (config.bootstrap) bootstrapAlone();
 
 	if (config.bootstrapExpect === 0 && !hasLog()) reminder = clock.after(joinedWithinMs, remind);
@@ -251,7 +259,8 @@ function createServerLocator(members: RaftView["members"], clock: Dependencies["
 	 */
 	function locate({ id, address }: Peer): string {
 		const nowMs = clock.monotonicMs();
-		if (cached === undefined || nowMs >= cached.untilMs) cached = { members: members(), untilMs: nowMs + addressCacheMs };
+		if (cached === undefined || nowMs >= cached.untilMs)
+			cached = { members: members(), untilMs: nowMs + addressCacheMs };
 		const member = cached.members.get(id);
 		return member?.status === "alive" ? member.address : address;
 	}

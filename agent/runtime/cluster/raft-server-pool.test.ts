@@ -8,6 +8,7 @@ it("counts the stable time of a server from now when the clock was set back", ()
 	let nowMs = 5_000_000;
 	const server = { id: "1", address: "10.0.0.1:8300", voter: true };
 	type Dependencies = Parameters<typeof createRaftServerPool>[0];
+
 	const pool = createRaftServerPool({
 		log: {
 			state: () => ({ term: 1 }),
@@ -20,9 +21,11 @@ it("counts the stable time of a server from now when the clock was set back", ()
 		clock: { nowMs: () => nowMs, monotonicMs: () => 0 } as unknown as Clock,
 	});
 	const since = () => pool.health().map(({ stableSinceMs }) => stableSinceMs);
+
 	expect(since()).toEqual([5_000_000]);
 	nowMs = 6_000_000;
 	expect(since()).toEqual([5_000_000]);
+
 	nowMs = 1_000;
 	expect(since()).toEqual([1_000]);
 });
@@ -46,9 +49,11 @@ it("removes a server whose addition is not committed yet", async () => {
 			callTimeoutMs: 10_000,
 		},
 	});
+
 	await log.start();
 	log.bootstrap({ servers: [{ ...self, voter: true }] });
 	await clock.advanceAsync(5_000);
+
 	const pool = createRaftServerPool({ log, members: () => new Map(), clock } as unknown as Parameters<
 		typeof createRaftServerPool
 	>[0]);
@@ -56,6 +61,7 @@ it("removes a server whose addition is not committed yet", async () => {
 		log.changeConfiguration({ kind: "add-non-voter", id: "b", address: "b:8300" }),
 		pool.remove("b"),
 	]);
+
 	await Promise.all([changes, clock.advanceAsync(1_000)]);
 	expect(log.cluster().configuration.servers.map(({ id }) => id)).toEqual(["a"]);
 	await log.close();

@@ -16,11 +16,13 @@ it("logs once that the leader in etcd belongs to no member of the pool", async (
 		clock,
 		logger: { ...silentLogger, error: (_text, fields) => void errors.push(fields) },
 	});
+
 	for (const id of ["1", "2", "3"]) {
 		leader = { id, address: `${id}:8300` };
 		await clock.advanceAsync(50_000);
 		expect(errors).toEqual([]);
 	}
+
 	await clock.advanceAsync(200_000);
 	expect(errors).toEqual([{ leader: "3:8300" }]);
 	stop();

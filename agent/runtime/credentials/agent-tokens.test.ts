@@ -43,6 +43,7 @@ describe("the agent's tokens", () => {
 			"d",
 			"",
 		]);
+
 		await tokens.replace("dns", "n");
 		await tokens.replace("agent", "a");
 		await tokens.replace("config_file_service_registration", "f");

@@ -9,7 +9,7 @@ import { nodeNetwork } from "../../../lib/node/index.ts";
 import { connectTls, contextOptions, readTlsFiles } from "../../../lib/tls/index.ts";
 import { createKeyPair, createSigningRequest } from "../../../lib/x509/index.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
-import { requestFirstCertificate, firstBytes } from "../../rpc/index.ts";
+import { firstBytes, requestFirstCertificate } from "../../rpc/index.ts";
 
 const connectMsMax = 5_000;
 const firstPauseMs = 2_000;
@@ -49,7 +49,12 @@ export function startAutoEncrypt(
 	/** Fetches a new certificate and returns the delay until the next renewal. */
 	async function renew(): Promise<number> {
 		const { privateKey } = createKeyPair();
-		const { certificate, authorities, verifyServerHostname } = await requestCertificate(config, privateKey, token(), parts);
+		const { certificate, authorities, verifyServerHostname } = await requestCertificate(
+			config,
+			privateKey,
+			token(),
+			parts,
+		);
 		current = { texts: { ca: authorities, cert: certificate, key: privateKey }, verifyServerHostname };
 
 		const { validTo } = new X509Certificate(certificate);

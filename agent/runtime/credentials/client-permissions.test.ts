@@ -45,6 +45,7 @@ function setUp(
 		roleTtlMs: ttlMs,
 		...given,
 	};
+
 	const permissions = createClientPermissions({
 		...copies,
 		config: config as AclConfig,
@@ -58,6 +59,7 @@ function setUp(
 		clock,
 		logger: createLogger({ level: "trace", clock, write: (line) => lines.push(line) }),
 	});
+
 	/** Returns what the token may do with the keys `a` and `b`, or the error. */
 	const ask = async (secret = "s") => {
 		try {
@@ -67,6 +69,7 @@ function setUp(
 			return errorMessage(error);
 		}
 	};
+
 	return { clock, server, permissions, ask, lines };
 }
 
@@ -137,11 +140,13 @@ describe("without a server", () => {
 		server.error = down;
 		clock.advance(ttlMs);
 		expect(await ask()).toBe(known);
+
 		await settle();
 		// The permissions stay the same, however long the outage lasts.
 		clock.advance(ttlMs * 100);
 		expect(await ask()).toBe(known);
 		expect(await ask("other")).toBe(unknown);
+
 		server.error = undefined;
 		clock.advance(ttlMs);
 		await ask();
@@ -199,9 +204,11 @@ describe("a server that asks the primary datacenter", () => {
 					rules === undefined ? undefined : { ...grants, policies: [{ name: "p", rules, datacenters: [] }] },
 			},
 		);
+
 		expect([await ask(), await ask(), server.calls]).toEqual(["a", "a", 2]);
 		rules = 'key "b" { policy = "read" }';
 		expect([await ask(), server.calls]).toEqual(["b", 2]);
+
 		rules = 'key_prefix "" { policy = "read" }';
 		expect([await ask(), server.calls]).toEqual(["a,b", 2]);
 	});

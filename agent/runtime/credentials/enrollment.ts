@@ -4,17 +4,12 @@ import { hostPort } from "../../../lib/net/ip-address.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
 import type { EnrollmentEndpoints, OperatorEndpoints } from "../../endpoints/index.ts";
 import type { AgentMemberRecord } from "../../local/index.ts";
-import type {
-	DatacenterLinks,
-	EnrollmentSettings,
-	PoolAgent,
-	WanAddresses,
-} from "../../security/enrollment/index.ts";
+import type { DatacenterLinks, EnrollmentSettings, PoolAgent, WanAddresses } from "../../security/enrollment/index.ts";
 import {
 	askToRenew,
 	readIdentity,
-	unlockSealKey,
 	signerAccess,
+	unlockSealKey,
 	withoutOtherIncarnations,
 } from "../../security/identity/index.ts";
 import type { StateStore } from "../../state/index.ts";

@@ -7,10 +7,10 @@ import type { EnrollmentEndpoints, FollowReport, FollowResult } from "../../endp
 import {
 	caId,
 	changeIdentity,
+	findSignerId,
 	type Identity,
 	readIdentity,
 	routesKeyAbility,
-	findSignerId,
 } from "../../security/identity/index.ts";
 
 /** How long a call waits for a change. */

@@ -5,7 +5,7 @@ import type { StateStore } from "../../state/index.ts";
 import type { LanPool } from "../pool/index.ts";
 import type { ServerDependencies } from "../server-dependencies.ts";
 import { refuseRemoved } from "./enrollment.ts";
-import { openRemovedElsewhere, removedIds, removedTag, hashRemovedIds } from "./removed-elsewhere.ts";
+import { hashRemovedIds, openRemovedElsewhere, removedIds, removedTag } from "./removed-elsewhere.ts";
 
 const callTimeoutMs = 5_000;
 

@@ -26,6 +26,7 @@ it("completes an open cluster after a server was killed, and forgets another one
 	const secrets: string[] = [];
 	const deleted: string[] = [];
 	const changes: string[] = [];
+
 	const acl = {
 		setToken: async ({ secretId = "" }: AclTokenInput) => {
 			secrets.push(secretId);
@@ -33,6 +34,7 @@ it("completes an open cluster after a server was killed, and forgets another one
 		},
 		deleteToken: async (id: string) => void deleted.push(id),
 	} as unknown as AclEndpoints;
+
 	const store = {
 		enrollment: {
 			get: () => ({ value: undefined }),
@@ -43,12 +45,15 @@ it("completes an open cluster after a server was killed, and forgets another one
 		},
 		acl: { tokens: { withSecret: () => ({ value: undefined }) } },
 	} as unknown as StateStore;
+
 	const write = async (change: EnrollmentChange) => {
 		changes.push(change.kind === "forget" ? `forget ${change.nodeIds.join()}` : change.kind);
 	};
+
 	const config = { identity: { ...identity, stage: "offered" }, nodeName: "s2", datacenter: "dc1" } as RuntimeConfig;
 	foundCluster(config, { store, acl, leadership: undefined, write, clock, logger: silentLogger });
 	await expect.poll(() => changes).toEqual(["admit", "forget 1", "create"]);
+
 	const { agent, dns, registrator, template } = identity.tokens;
 	expect(secrets).toEqual([agent, dns, registrator, template, "secret"]);
 	expect(deleted).toEqual(["a", "b"]);

@@ -5,7 +5,7 @@ import type { Logger } from "../../../lib/log/index.ts";
 import { exportPublicKey } from "../../../lib/x509/index.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
 import type { AclEndpoints, AclTokenInput, Leadership } from "../../endpoints/index.ts";
-import { deleteTokens, nodeGrants, toolTokenInput, clusterTrustDomain } from "../../security/enrollment/index.ts";
+import { clusterTrustDomain, deleteTokens, nodeGrants, toolTokenInput } from "../../security/enrollment/index.ts";
 import { caId, type Identity, ownSigner, tools } from "../../security/identity/index.ts";
 import { globalManagement } from "../../security/policy/index.ts";
 import type { EnrollmentChange, StateStore } from "../../state/index.ts";
@@ -119,7 +119,9 @@ export function foundCluster(
 			if (secretId === undefined) continue;
 
 			const known = store.acl.tokens.withSecret(secretId).value;
-			accessorIds.push((known ?? (await acl.setToken(toolTokenInput(tool, nodeName, secretId), true, writeOptions))).accessorId);
+			accessorIds.push(
+				(known ?? (await acl.setToken(toolTokenInput(tool, nodeName, secretId), true, writeOptions))).accessorId,
+			);
 		}
 		return accessorIds;
 	}

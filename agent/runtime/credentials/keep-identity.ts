@@ -1,5 +1,5 @@
 import type { RuntimeConfig } from "../../config/index.ts";
-import { toCaKey, changeIdentity, signerAccess } from "../../security/identity/index.ts";
+import { changeIdentity, signerAccess, toCaKey } from "../../security/identity/index.ts";
 import type { StateStore } from "../../state/index.ts";
 import type { RpcTls } from "../rpc-tls.ts";
 import { followCluster } from "./follow-cluster.ts";

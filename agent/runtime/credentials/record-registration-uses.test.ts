@@ -24,6 +24,7 @@ it("notes registrations that their tokens may not write", async () => {
 		checks: () => new Map([["disk", check("")]]),
 	} as unknown as LocalAgent;
 	const tokens = { forRequests: () => "anonymous", forFileRegistrations: () => "files" };
+
 	await recordRegistrationUses(local, { permissions: { permissionsOf }, tokens, nodeName: "n1" });
 	expect(uses.list()).toMatchObject([
 		{

@@ -4,8 +4,8 @@ import { FakeClock } from "../../../lib/env/testing/index.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
 import { createKeyPair } from "../../../lib/x509/index.ts";
 import { testNodeId } from "../../security/enrollment/testing/secure-cluster.ts";
-import { signAgentCertificate, createSigner } from "../../security/identity/index.ts";
-import { openRemovedElsewhere, removedTag, hashRemovedIds } from "./removed-elsewhere.ts";
+import { createSigner, signAgentCertificate } from "../../security/identity/index.ts";
+import { hashRemovedIds, openRemovedElsewhere, removedTag } from "./removed-elsewhere.ts";
 
 function certificate(number: number, datacenter: string, ca = "disco dc1"): X509Certificate {
 	const nowMs = Date.now();
@@ -25,7 +25,11 @@ function certificate(number: number, datacenter: string, ca = "disco dc1"): X509
 
 it("refuses what other datacenters have removed of their own, also after a failed question and a restart", async () => {
 	const clock = new FakeClock();
-	const removed: Record<string, string[]> = { dc1: [testNodeId(11), testNodeId(40)], dc3: [testNodeId(12), testNodeId(50)] };
+	const removed: Record<string, string[]> = {
+		dc1: [testNodeId(11), testNodeId(40)],
+		dc3: [testNodeId(12), testNodeId(50)],
+	};
+
 	const server = (dc: string, number: number) => {
 		const tag = hashRemovedIds(removed[dc] ?? []);
 		const tags = { role: "consul", dc, id: testNodeId(number), port: "8300", vsn: "2", build: "1.14.4:0.3.0:disco" };
@@ -37,6 +41,7 @@ it("refuses what other datacenters have removed of their own, also after a faile
 			tags: { ...tags, ...(tag && { [removedTag]: tag }) },
 		} as const;
 	};
+
 	let file: Uint8Array | undefined;
 	const asked: string[] = [];
 	const open = () =>
@@ -60,10 +65,12 @@ it("refuses what other datacenters have removed of their own, also after a faile
 			logger: silentLogger,
 		});
 	const first = await open();
+
 	first.poolChanged();
 	await clock.advanceAsync(10_000);
 	first.poolChanged();
 	expect(asked).toEqual(["dc1", "dc3", "dc1"]);
+
 	const certificates = [
 		...[certificate(11, "dc1"), certificate(12, "dc1"), certificate(12, "dc3")],
 		...[certificate(41, "dc4", `disco dc4 ${testNodeId(40)}`), certificate(51, "dc5", `disco dc5 ${testNodeId(50)}`)],

@@ -7,11 +7,11 @@ import { FakeClock, fakeRandom } from "../../../lib/env/testing/index.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
 import {
-	signAgentCertificate,
 	createAgentKey,
 	createSigner,
 	type Identity,
 	readIdentity,
+	signAgentCertificate,
 	writeIdentity,
 } from "../../security/identity/index.ts";
 import { renewCertificate } from "./renew-certificate.ts";
@@ -51,6 +51,7 @@ async function storedIdentity(nowMs: number): Promise<Identity> {
 		authorityKey: { sealed: signer.sealedKey, sealKey },
 		founding: { managementToken: "m" },
 	};
+
 	await writeIdentity(dir, identity);
 	return identity;
 }

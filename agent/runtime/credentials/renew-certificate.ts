@@ -8,15 +8,15 @@ import { exportPublicKey } from "../../../lib/x509/index.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
 import {
 	askToRenew,
-	signAgentCertificate,
 	changeIdentity,
+	findSignerId,
 	type Identity,
 	ownSigner,
 	readIdentity,
 	routesKeyId,
 	type Signer,
+	signAgentCertificate,
 	signerAccess,
-	findSignerId,
 } from "../../security/identity/index.ts";
 
 const dayMs = 86_400_000;

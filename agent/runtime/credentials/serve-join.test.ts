@@ -11,16 +11,19 @@ function refusingServer() {
 	const clock = new FakeClock();
 	const lines: string[] = [];
 	let askedCount = 0;
+
 	const admit = async () => {
 		askedCount++;
 		throw new DiscoError("JOIN_REFUSED", "the join token is unknown or was revoked");
 	};
+
 	const serve = serveJoin({
 		enrollment: () => ({ admit }) as unknown as EnrollmentEndpoints,
 		sealKey: () => Buffer.alloc(32).toString("base64"),
 		clock,
 		logger: createLogger({ level: "info", clock, write: (line) => lines.push(line) }),
 	});
+
 	async function ask(request = "{}\n", host = "10.0.0.9") {
 		let reply = "";
 		const connection: Connection = {
@@ -36,6 +39,7 @@ function refusingServer() {
 		await serve(connection, new Uint8Array(32));
 		return JSON.parse(reply);
 	}
+
 	return { clock, lines, ask, askedCount: () => askedCount };
 }
 

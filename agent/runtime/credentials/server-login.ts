@@ -62,7 +62,10 @@ function isPermanentManagementToken({ policies, local, expiresMs }: AclTokenCont
 }
 
 /** Waits until a token has reached this server, which may be a follower that has just joined. */
-async function waitForToken(find: () => AclTokenContent | undefined, clock: Clock): Promise<AclTokenContent | undefined> {
+async function waitForToken(
+	find: () => AclTokenContent | undefined,
+	clock: Clock,
+): Promise<AclTokenContent | undefined> {
 	const endMs = clock.monotonicMs() + replicationMsMax;
 	while (find() === undefined && clock.monotonicMs() < endMs) await pause(pollMs, clock);
 	return find();

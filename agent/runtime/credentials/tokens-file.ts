@@ -31,7 +31,9 @@ export function openTokensFile(dataDir: string, disk: Disk): TokensFile {
 			return parse(content, path);
 		},
 		async write(tokens) {
-			const nonEmpty = Object.fromEntries(agentTokenNames.flatMap((name) => (tokens[name] ? [[name, tokens[name]]] : [])));
+			const nonEmpty = Object.fromEntries(
+				agentTokenNames.flatMap((name) => (tokens[name] ? [[name, tokens[name]]] : [])),
+			);
 			await disk.writeAtomic(path, new TextEncoder().encode(JSON.stringify(nonEmpty)), 0o600);
 		},
 	};

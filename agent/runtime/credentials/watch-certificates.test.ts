@@ -49,13 +49,16 @@ it("warns once a day, and immediately about another certificate", () => {
 	let own = certificate({ days: 365, ageDays: 350 });
 	const watch = watchCertificates({ certificates: () => [own], warningDays: () => 30, firstMs: 0, clock, logger });
 	clock.advance(dayMs / 2);
+
 	expect(lines).toEqual(["s1.pem"]);
 	clock.advance(dayMs);
 	expect(lines).toEqual(["s1.pem", "s1.pem"]);
+
 	own = { ...certificate({ days: 365, ageDays: 340 }), source: "other.pem" };
 	watch.recheck();
 	clock.advance(0);
 	expect(lines).toEqual(["s1.pem", "s1.pem", "other.pem"]);
+
 	watch.stop();
 	expect(clock.pendingCount).toBe(0);
 });

@@ -47,7 +47,9 @@ export function certificateProblems(
 	const problems = new Map<string, CertificateProblem>();
 	for (const { source, pem, authorities, renewal } of certificates) {
 		const own = new X509Certificate(pem);
-		const issuers = authorities.flatMap(parseCertificates).filter((each) => own.checkIssued(each) && !isSameCertificate(own, each));
+		const issuers = authorities
+			.flatMap(parseCertificates)
+			.filter((each) => own.checkIssued(each) && !isSameCertificate(own, each));
 		// Several CAs can have the same name while one is replacing another. Use the one that expires last.
 		const [issuer] = issuers.sort((a, b) => Date.parse(b.validTo) - Date.parse(a.validTo));
 
@@ -59,7 +61,8 @@ export function certificateProblems(
 			const { validFrom, validTo, fingerprint256 } = certificate;
 			const endMs = Date.parse(validTo);
 			const lifeMs = endMs - Date.parse(validFrom);
-			if (endMs - nowMs > Math.min(warningDays * dayMs, lifeMs * lateFraction) || problems.has(fingerprint256)) continue;
+			if (endMs - nowMs > Math.min(warningDays * dayMs, lifeMs * lateFraction) || problems.has(fingerprint256))
+				continue;
 
 			const hasExpired = endMs <= nowMs;
 			problems.set(fingerprint256, {

@@ -5,7 +5,10 @@ import type { ServedMethod } from "../../rpc/index.ts";
 import type { AgentMetricName } from "./table.ts";
 
 /** Wraps a client agent's endpoints to count its calls to the servers, and how many of them fail. */
-export function countClientCalls<Wrapped extends Endpoints>(endpoints: Wrapped, metrics: Metrics<AgentMetricName>): Wrapped {
+export function countClientCalls<Wrapped extends Endpoints>(
+	endpoints: Wrapped,
+	metrics: Metrics<AgentMetricName>,
+): Wrapped {
 	const countFailure = (error: unknown) => {
 		const code = errorCode(error);
 		if (code !== "WAIT_ABORTED")

@@ -18,6 +18,7 @@ it("counts elections, also those that end between two looks, and measures follow
 	let state: ReturnType<RaftSources["state"]> = { role: "follower", term: 1 };
 	const stop = watchRaft(metrics, { state: () => state, overdueMs: () => [0, 300], busyFraction: () => 0.5 }, clock);
 	clock.advance(0);
+
 	for (const [role, term] of [
 		["follower", 2],
 		["candidate", 2],
@@ -28,6 +29,7 @@ it("counts elections, also those that end between two looks, and measures follow
 		state = { role, term };
 		clock.advance(500);
 	}
+
 	stop();
 	expect(counted()).toEqual({ "raft.state.follower": 2, "raft.state.candidate": 2, "raft.state.leader": 2 });
 	const contact = metrics.report().totals.samples.find(({ name }) => name === "raft.leader.lastContact");

@@ -5,11 +5,13 @@ import { recentPeak } from "./recent-peak.ts";
 it("shows a peak to every reader for a minute", async () => {
 	const clock = new FakeClock();
 	let peak = 0;
+
 	const read = recentPeak(() => {
 		const taken = peak;
 		peak = 0;
 		return taken;
 	}, clock);
+
 	const reading = async (value: number, afterMs: number) => {
 		await clock.advanceAsync(afterMs);
 		peak = value;

@@ -30,6 +30,7 @@ it("measures each change of the leader once, when the tools had time to report",
 	const asked: (readonly [number, number])[] = [];
 	const sent: number[] = [];
 	let leads = true;
+
 	const stop = traceChanges({
 		consumers: {
 			traces: async ({ sinceMs = 0, untilMs = 0 }) => {
@@ -43,6 +44,7 @@ it("measures each change of the leader once, when the tools had time to report",
 		clock,
 		logger: silentLogger,
 	});
+
 	const startMs = clock.nowMs();
 	for (let count = 0; count < 5; count++) await clock.advanceAsync(10_000);
 	leads = false;
@@ -53,6 +55,7 @@ it("measures each change of the leader once, when the tools had time to report",
 		[10_000, 20_000],
 	]);
 	expect(sent).toEqual([1, 1]);
+
 	const found = metrics.report().totals.samples.map(({ labels, count, sum }) => [labels["step"], count, sum]);
 	expect(found).toEqual([
 		["render", 2, 0.04],

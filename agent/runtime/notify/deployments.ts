@@ -1,10 +1,15 @@
 import type { Verdict } from "../../../lib/api/index.ts";
 import { hasLeader } from "../../../lib/api/verdict/unknown-facts.ts";
-import { deploymentKeysMax, deploymentPrefix, parseResult, parseDeploymentKey } from "../../../lib/catalog/deployments.ts";
+import {
+	deploymentKeysMax,
+	deploymentPrefix,
+	parseDeploymentKey,
+	parseResult,
+} from "../../../lib/catalog/deployments.ts";
 import type { Change } from "../../../lib/notify/message.ts";
 import type { AgentContext } from "../agent-context.ts";
 import type { OwnDatacenter } from "../own-datacenter.ts";
-import { type OwnKeysReader, createOwnKeysReader } from "../own-keys.ts";
+import { createOwnKeysReader, type OwnKeysReader } from "../own-keys.ts";
 import { buildChange } from "./rules.ts";
 
 /** Finds deployments that failed or were rolled back. They are events, so the status does not list them. */

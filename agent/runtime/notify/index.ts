@@ -12,7 +12,7 @@ import type { AgentContext } from "../agent-context.ts";
 import type { OwnDatacenter } from "../own-datacenter.ts";
 import { FailedDeployments } from "./deployments.ts";
 import { createOutbox } from "./outbox.ts";
-import { shortMark, notifyTag, findPeers, formatNotifyTag } from "./peers.ts";
+import { findPeers, formatNotifyTag, notifyTag, shortMark } from "./peers.ts";
 import { openReportedFile } from "./reported-file.ts";
 import { Tracker } from "./tracker.ts";
 
@@ -120,7 +120,9 @@ export async function startNotifying(
 
 	async function follow(): Promise<void> {
 		for (await pause(intervalMs, clock, signal); !signal.aborted; await pause(intervalMs, clock, signal)) {
-			await checkForProblems().catch((error: unknown) => logger.error(`failed to check for problems: ${errorMessage(error)}`));
+			await checkForProblems().catch((error: unknown) =>
+				logger.error(`failed to check for problems: ${errorMessage(error)}`),
+			);
 		}
 	}
 

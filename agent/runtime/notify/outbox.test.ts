@@ -18,10 +18,12 @@ function outbox(...failures: SendFailure[]) {
 		logger: { info() {}, warn() {}, error() {} },
 		signal: new AbortController().signal,
 	});
+
 	const post = (text: string, thenMs: number) => {
 		queue([{ Text: text } as Change]);
 		return clock.advanceAsync(thenMs);
 	};
+
 	return { post, sent };
 }
 

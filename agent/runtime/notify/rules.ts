@@ -90,7 +90,10 @@ export function classifyEnd({ Code, Subject }: Reported, { Routes = [], Balancer
 }
 
 /** Builds a change whose texts are short single lines, without control characters or passwords. */
-export function buildChange(Event: Change["Event"], { Code, Severity, Subject, Since, Text, Advice }: Reported): Change {
+export function buildChange(
+	Event: Change["Event"],
+	{ Code, Severity, Subject, Since, Text, Advice }: Reported,
+): Change {
 	const [firstLine = ""] = Advice?.split("\n", 1) ?? [];
 	// Never shorten the advice: part of a procedure is useless, and a truncated command may do harm.
 	const advice = firstLine === Advice && firstLine.length <= textLengthMax ? sanitize(firstLine) : "disco status";

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import type { Problem, ProblemCode, Verdict } from "../../../lib/api/index.ts";
 import { orderingText } from "../../../lib/routes/incidents.ts";
-import { notifyTag, findPeers, formatNotifyTag } from "./peers.ts";
+import { findPeers, formatNotifyTag, notifyTag } from "./peers.ts";
 import { buildChange } from "./rules.ts";
 import { Tracker } from "./tracker.ts";
 
@@ -19,6 +19,7 @@ const noLeader = problem("dc", "no-leader", "cluster");
 function cluster(...names: string[]) {
 	const agents = new Map(names.map((name) => [name, new Tracker(name, [])]));
 	let nowMs = 0;
+
 	function look(name: string, tracker: Tracker, Problems: Problem[]): string[] {
 		const members = [...agents].map(([each, other]) => ({
 			name: each,
@@ -30,6 +31,7 @@ function cluster(...names: string[]) {
 		const changes = tracker.update(verdict, findPeers(members, name, "g", members[0]?.name), nowMs, nowMs);
 		return changes.length === 0 ? [] : [`${name}: ${changes.map(({ Event, Text }) => `${Event} ${Text}`).join(", ")}`];
 	}
+
 	/** Advances the time and returns the messages that were sent. `own` holds the problems that only one agent sees. */
 	function run(seconds: number, problems: Problem[] = [], own: Record<string, Problem[]> = {}): string[] {
 		const messages: string[] = [];
@@ -37,6 +39,7 @@ function cluster(...names: string[]) {
 			for (const [name, tracker] of agents) messages.push(...look(name, tracker, [...problems, ...(own[name] ?? [])]));
 		return messages;
 	}
+
 	return { agents, run };
 }
 

@@ -2,15 +2,15 @@ import type { Verdict } from "../../../lib/api/index.ts";
 import { hasLeader } from "../../../lib/api/verdict/unknown-facts.ts";
 import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import type { Change } from "../../../lib/notify/message.ts";
-import { type Claims, closedMax, listedMax, shortMark, type Peers } from "./peers.ts";
+import { type Claims, closedMax, listedMax, type Peers, shortMark } from "./peers.ts";
 import {
 	buildChange,
 	classifyEnd,
 	isAboutNode,
 	isRoutine,
 	isWorthReporting,
-	problemKey,
 	mayBeHidden,
+	problemKey,
 	type Reported,
 	subjectKey,
 	undetectedMs,
@@ -149,7 +149,8 @@ export class Tracker {
 		// An agent that cannot list all its problems reports on behalf of all agents. If there are two, the name decides,
 		// so that they do not rely on each other.
 		const hasOverflowed = this.claims().hasMore;
-		const [overflowedPeer] = [...claims].find(([name, { hasMore }]) => hasMore && (!hasOverflowed || name < node)) ?? [];
+		const [overflowedPeer] =
+			[...claims].find(([name, { hasMore }]) => hasMore && (!hasOverflowed || name < node)) ?? [];
 
 		for (const [key, entry] of this.#entries) {
 			const { owner, mark, origin, firstMs, absentSinceMs = nowMs } = entry;
@@ -160,7 +161,8 @@ export class Tracker {
 				else if (claimant !== undefined && claimant < node) entry.owner = claimant;
 			} else if (claimant !== undefined) entry.owner = claimant;
 			else if (owner === undefined) {
-				if (nowMs - firstMs >= reportAfterMs + rank * turnMs && !isAboutNode(entry.problem, node)) entry.owner = overflowedPeer;
+				if (nowMs - firstMs >= reportAfterMs + rank * turnMs && !isAboutNode(entry.problem, node))
+					entry.owner = overflowedPeer;
 			} else if (claims.has(owner) || closed.has(mark)) {
 				// The owner has reported the end.
 				if (owner !== overflowedPeer || nowMs - absentSinceMs > reportAfterMs) this.#entries.delete(key);

@@ -7,10 +7,10 @@ import type { UserEvent } from "../../endpoints/index.ts";
 import { type Coordinate, decodeTags, type RemoteNode, type SerfEvent } from "../../gossip/index.ts";
 import type { AgentMemberRecord, MemberPool } from "../../local/index.ts";
 import {
+	createNetworkCheck,
 	type GossipFigures,
 	memberRecord,
 	openGossipPool,
-	createNetworkCheck,
 	type PoolDependencies,
 	swimSettings,
 } from "./gossip-pool.ts";

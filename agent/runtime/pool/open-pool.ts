@@ -74,7 +74,8 @@ export async function startJoining(
 		{ pool: configuredWan, ...config.joinWan, label: " (WAN)" },
 	];
 
-	if (config.compat) for (const { pool: targetPool, start } of targets) if (start.length > 0) await targetPool?.joinAny(start);
+	if (config.compat)
+		for (const { pool: targetPool, start } of targets) if (start.length > 0) await targetPool?.joinAny(start);
 
 	const retrying: RetryJoin[] = [];
 	const firstAttempts: Promise<void>[] = [];

@@ -12,6 +12,7 @@ function start(options: { readonly attemptsMax?: number; readonly beginsSoon?: b
 	clock = new FakeClock();
 	attemptsMs = [];
 	joinable = false;
+
 	const beginMs = clock.monotonicMs();
 	retrying = retryJoin({
 		addresses: ["10.0.0.1"],
@@ -25,6 +26,7 @@ function start(options: { readonly attemptsMax?: number; readonly beginsSoon?: b
 		clock,
 		logger: silentLogger,
 	});
+
 	return retrying;
 }
 afterEach(() => retrying?.close());

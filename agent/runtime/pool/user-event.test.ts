@@ -25,6 +25,7 @@ it.each(vectors)("user event $name, both ways", ({ value, hex }) => {
 		lamportTime: 7,
 	};
 	const encoded = encodeUserEvent(event);
+
 	expect(encoded.name).toBe(`consul:event:${event.name}`);
 	expect(Buffer.from(encoded.payload).toString("hex")).toBe(hex);
 	expect(decodeUserEvent(encoded.name, encoded.payload, 7)).toEqual(event);

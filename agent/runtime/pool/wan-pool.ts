@@ -5,7 +5,7 @@ import { type Coordinate, decodeTags, type RemoteNode } from "../../gossip/index
 import type { AgentMemberRecord, WanPool } from "../../local/index.ts";
 import { withoutOtherIncarnations } from "../../security/identity/index.ts";
 import { serverMember } from "../cluster/index.ts";
-import { openGossipPool, createNetworkCheck, type PoolDependencies, swimSettings } from "./gossip-pool.ts";
+import { createNetworkCheck, openGossipPool, type PoolDependencies, swimSettings } from "./gossip-pool.ts";
 
 /** How often to look for servers of this datacenter that are missing from the WAN pool, and add them. */
 const floodMs = 60_000;

@@ -13,7 +13,9 @@ const problemsMax = 20_000;
  * Returns a function that dates each problem to when it first appeared in a verdict, unless its own time is earlier.
  * `isComplete` means that the list contains all current problems, so any others have ended.
  */
-export function trackFirstSeen(clock: Clock): (problems: readonly Problem[], isComplete: boolean) => readonly Problem[] {
+export function trackFirstSeen(
+	clock: Clock,
+): (problems: readonly Problem[], isComplete: boolean) => readonly Problem[] {
 	const create = () =>
 		new BoundedMap<string, { readonly since: string; readonly atMs: number }>({ entriesMax: problemsMax });
 	let seen = create();

@@ -79,7 +79,10 @@ export class IncidentLog {
 			if (isOver) write = endIncident(before, history, () => isListed(key, verdict), nowMs);
 			else if (route !== undefined && !route.IsUnconfirmed) {
 				const incident = buildIncident(route, verdict, history.differsSinceMs ?? nowMs);
-				write = before === undefined ? beginIncident(incident, history, nowMs) : reviseIncident(before, incident, history, nowMs);
+				write =
+					before === undefined
+						? beginIncident(incident, history, nowMs)
+						: reviseIncident(before, incident, history, nowMs);
 			}
 			if (write === undefined) continue;
 

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Tool } from "../../../lib/api/index.ts";
-import { isOnEtcd, type SelfBody, selfFacts, emptyDoctorFacts } from "../../../lib/api/verdict/agent-facts.ts";
+import { emptyDoctorFacts, isOnEtcd, type SelfBody, selfFacts } from "../../../lib/api/verdict/agent-facts.ts";
 import type { Facts, MemberFact } from "../../../lib/api/verdict/facts.ts";
 import { ownAddresses } from "../../../lib/api/verdict/machine/addresses.ts";
 import { inspectDisk } from "../../../lib/api/verdict/machine/disk.ts";
@@ -133,9 +133,14 @@ export function createJudge(deps: JudgeDependencies): ComputeVerdict {
 
 		// The agent knows about its own tools immediately, even without a leader.
 		const own = isAgentShown ? (consumers?.tools() ?? []) : [];
-		const visibleTools = own.map((tool) => withReadableRoutes(tool, (resource, name) => mayRead(permissions, resource, name)));
+		const visibleTools = own.map((tool) =>
+			withReadableRoutes(tool, (resource, name) => mayRead(permissions, resource, name)),
+		);
 		const hidesRoutes = visibleTools.some((tool, index) => tool !== own[index]);
-		const tools: readonly Tool[] = [...visibleTools, ...read.tools.filter(({ Node }) => !isAgentShown || Node !== node)];
+		const tools: readonly Tool[] = [
+			...visibleTools,
+			...read.tools.filter(({ Node }) => !isAgentShown || Node !== node),
+		];
 		const balancers = findBalancers(tools);
 
 		const startedAgoMs =

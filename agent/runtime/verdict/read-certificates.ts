@@ -55,7 +55,8 @@ export function createCertificateReader({ node, isServer, own, clock }: Dependen
 				.slice(0, serversMax)
 				.map(async ({ name, host, port }) => {
 					const source = `the certificate at ${hostPort(host, port)}`;
-					if (name === node && rpc !== undefined) return [{ ...parseCertificateFact(source, rpc), isServerCertificate: true }];
+					if (name === node && rpc !== undefined)
+						return [{ ...parseCertificateFact(source, rpc), isServerCertificate: true }];
 
 					const certificate = await fetchCertificate(source, host, port);
 					if (certificate === undefined) unchecked.push(source);

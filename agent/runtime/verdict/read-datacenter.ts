@@ -8,8 +8,8 @@ import {
 	type DeploymentProgress,
 	deploymentKeysMax,
 	deploymentPrefix,
-	parseProgress,
 	parseDeploymentKey,
+	parseProgress,
 } from "../../../lib/catalog/deployments.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
@@ -51,7 +51,14 @@ export async function readDatacenter(request: ReadDatacenterOptions) {
 
 	const cancellation = new AbortController();
 	const consistency = leader === "" ? "stale" : "default";
-	const options: ReadOptions = { datacenter, token, consistency, minIndex: 0, maxWaitMs: 0, signal: cancellation.signal };
+	const options: ReadOptions = {
+		datacenter,
+		token,
+		consistency,
+		minIndex: 0,
+		maxWaitMs: 0,
+		signal: cancellation.signal,
+	};
 	const noLeader = new DiscoError("NO_LEADER", "the cluster has no leader");
 	const read = <Value>(response: Promise<Value> | undefined) =>
 		response === undefined ? noLeader : settleWithin(response, responseMsMax, clock);
@@ -89,7 +96,9 @@ export async function readDatacenter(request: ReadDatacenterOptions) {
 	const isDenied = ["PERMISSION_DENIED", "ACL_NOT_FOUND"].some((code) => code === errorCode(incidentKeys));
 	const hasBalancer = announced?.value.some(({ Routes }) => Routes !== undefined) === true;
 	const needsIncidents = hasBalancer && !isDenied && request.readIncidents !== undefined;
-	const incidents = needsIncidents ? recordFailure(incidentKeys, "routes-unknown", "the incidents of routes") : incidentKeys;
+	const incidents = needsIncidents
+		? recordFailure(incidentKeys, "routes-unknown", "the incidents of routes")
+		: incidentKeys;
 
 	const autopilotServers = autopilot instanceof Error ? [] : autopilot.servers;
 	const members = datacenter === "" ? request.members : autopilotServers.map(toMemberFact);

@@ -1,11 +1,11 @@
 /** Tokens, policies, roles and logins, and the guard that applies them to the endpoints. */
 
-export { createRemoteDnsToken, remoteTokenMapper } from "./acl/remote-dns-token.ts";
 export { generatedPolicies } from "./acl/expanded.ts";
 export type { AclSettings, ResetFile } from "./acl/family.ts";
 export { withPolicyHashes } from "./acl/hashed-policies.ts";
 export { aclEndpoints } from "./acl/index.ts";
 export type { SelectorFilter } from "./acl/login/claims.ts";
+export { createRemoteDnsToken, remoteTokenMapper } from "./acl/remote-dns-token.ts";
 export { withReadableRoutes } from "./guard/consumer-rules.ts";
 export type { ServerPermissions } from "./guard/found-permissions.ts";
 export { requireEvent } from "./guard/gossip-rules.ts";

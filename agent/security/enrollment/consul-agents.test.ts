@@ -34,6 +34,7 @@ async function startSecureServer() {
 	const started = await startAclServer(aclTestSettings(), {}, { enrollment: () => enrollment });
 	const made = createCa({ commonName: "disco dc1" }, { days: 3650, nowMs: started.clock.nowMs() });
 	const content = { authority: made.certificate, sealedKey: seal(made.privateKey, sealKey), domain: "consul" };
+
 	started.store.enrollmentChange(1_000, { kind: "create", content });
 	const { authority, enrollment: members } = started.endpoints;
 	return { ...started, authority, members, root: new X509Certificate(made.certificate) };
@@ -43,12 +44,14 @@ it("signs certificates of Consul's agents, with the trust domain and the names t
 	const { authority } = (await startServer()).endpoints;
 	const signed = await signConsulCsr(authority, requestFor([agentUri("K 1")]), write);
 	expect(signed).toMatchObject({ Agent: "K 1", Service: "" });
+
 	const certificate = new X509Certificate(signed.CertPEM);
 	const { value } = await authority.roots(read);
 	expect(certificate.subjectAltName).toBe(
 		`DNS:localhost, URI:spiffe://${value?.trustDomain}/agent/client/dc/dc1/id/K%201, IP Address:127.0.0.1, IP Address:10.0.0.9`,
 	);
 	expect(certificate.verify(new X509Certificate(value?.roots[0]?.certificate ?? "").publicKey)).toBe(true);
+
 	const service = await signConsulCsr(authority, requestFor(["spiffe://x.consul/ns/default/dc/dc1/svc/web"]), write);
 	expect(service).toMatchObject({
 		Agent: "",
@@ -79,9 +82,11 @@ it("uses the cluster's agent CA if there is one, and only names derived from the
 		undefined,
 	);
 	expect([certificate.checkHost("bank.example.com"), certificate.checkIP("10.0.0.9")]).toEqual([undefined, undefined]);
+
 	const { value } = await authority.roots(read);
 	expect(value?.roots.map((each) => each.certificate)).toEqual([root.toString()]);
 	expect(await members.agents(write)).toMatchObject([{ node: "k1", isConsul: true, kind: "client", accessorIds: [] }]);
+
 	const { publicKey } = createKeyPair();
 	const service = await authority.signService({ service: "web", publicKey }, write);
 	expect(new X509Certificate(service.certificate).verify(root.publicKey)).toBe(true);
@@ -93,16 +98,21 @@ it("admits Consul's agents for a year, again with the same tokens, until they ar
 	const first = await members.admitConsul({ node: "k1", publicKey }, write);
 	expect(first).toMatchObject({ gossipKey: "gossip-key", join: ["10.0.0.1:8301"], datacenter: "dc1" });
 	expect(first.authorityKey).toBeUndefined();
+
 	const days = (Date.parse(new X509Certificate(first.certificate).validTo) - clock.nowMs()) / 86_400_000;
 	expect(Math.round(days)).toBe(365);
 	const again = await members.admitConsul({ node: "k1", publicKey: "" }, write);
 	expect([again.tokens, again.certificate]).toEqual([first.tokens, ""]);
+
 	await members.remove("k1", write);
-	await expect(signConsulCsr(authority, requestFor([agentUri("k1")]), write)).rejects.toThrow("was removed from the cluster");
+	await expect(signConsulCsr(authority, requestFor([agentUri("k1")]), write)).rejects.toThrow(
+		"was removed from the cluster",
+	);
 	const next = await members.admitConsul({ node: "k1", publicKey: "" }, write);
 	expect(next.tokens).not.toEqual(first.tokens);
 	expect(await signConsulCsr(authority, requestFor([agentUri("k1")]), write)).toMatchObject({ Agent: "k1" });
 	await expect(members.admitConsul({ node: "K1", publicKey }, write)).rejects.toThrow("lowercase letters");
+
 	const tokens = store.acl.tokens.list().value.length;
 	await expect(members.admitConsul({ node: "k2", publicKey: "x" }, write)).rejects.toThrow(
 		"cannot parse the agent's public key",

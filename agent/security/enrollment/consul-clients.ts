@@ -4,7 +4,13 @@ import { DiscoError } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { AclEndpoints, ConsulAgent, Server, WriteOptions } from "../../endpoints/index.ts";
 import type { AdmissionRecord, EnrollmentContent, EnrollmentRecord } from "../../state/index.ts";
-import { type Admission, caId, signAgentCertificate, invalidNodeNameMessage, type SignerAccess } from "../identity/index.ts";
+import {
+	type Admission,
+	caId,
+	invalidNodeNameMessage,
+	type SignerAccess,
+	signAgentCertificate,
+} from "../identity/index.ts";
 import { isIdentityName } from "../policy/index.ts";
 import { type AgentAclTokens, createAgentTokens, deleteTokens } from "./agent-acl-tokens.ts";
 import { hashPublicKey } from "./join-permission.ts";

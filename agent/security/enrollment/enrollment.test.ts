@@ -53,8 +53,10 @@ async function startCluster(pool: Partial<ServerPool> = {}, seed = 1, fakeClock 
 		sealedKey: seal(authority.privateKey, sealKey),
 		domain: "consul",
 	};
+
 	store.enrollmentChange(1_000, { kind: "create", content });
 	const members = endpoints.enrollment;
+
 	const apply = async (input: Partial<JoinTokenInput>, fields: object = {}) => {
 		const asked = { kind: "client", ttlMs: 3_600_000, uses: 1, node: "", ...input } as const;
 		const token = decodeJoinToken((await members.createToken(asked, write)).token);
@@ -69,6 +71,7 @@ async function startCluster(pool: Partial<ServerPool> = {}, seed = 1, fakeClock 
 			...fields,
 		};
 	};
+
 	return { ...started, members, apply, authority };
 }
 
@@ -90,6 +93,7 @@ it("admits an agent with a certificate, a token for its node only, and no CA key
 		undefined,
 		undefined,
 	]);
+
 	const own = (await acl.ownToken({ ...read, token: admission.tokens?.agent ?? "" })).value;
 	expect(own?.nodeIdentities).toEqual([{ node: "n2", datacenter: "dc1" }]);
 	expect(own?.policies).toEqual([]);
@@ -148,6 +152,7 @@ it("admits a datacenter with a CA for its own names, and a replication token", a
 	await expect(create("dc1")).rejects.toThrow("this is datacenter dc1");
 	await expect(create("D 2")).rejects.toThrow(/^invalid datacenter name "D 2": use/);
 	await expect(create("dc2", { uses: 2 })).rejects.toThrow("can be used only once");
+
 	const applicant = await apply({ kind: "datacenter", node: "dc2" }, { node: "*.dc2" });
 	const admission = await members.admit(applicant, write);
 	const certificate = new X509Certificate(admission.certificate);
@@ -158,6 +163,7 @@ it("admits a datacenter with a CA for its own names, and a replication token", a
 		join: [],
 		primary: { datacenter: "dc1", join: ["10.0.0.1:8302"], servers: ["10.0.0.1:8300"] },
 	});
+
 	const own = (await acl.ownToken({ ...read, token: admission.tokens?.replication ?? "" })).value;
 	expect(own).toMatchObject({ local: false, templatedPolicies: [{ template: "disco/replication" }] });
 	expect(await members.agents(write)).toMatchObject([{ node: "*.dc2", kind: "datacenter" }]);
@@ -172,13 +178,16 @@ it("refuses tokens that are unknown, revoked, used, expired or for another node,
 			(error: Error) => error.message,
 		);
 	const wrong = { ...(await apply({})), secret: Buffer.alloc(16).toString("base64") };
+
 	expect(await refusal(wrong)).toMatch(
 		/^the join token is unknown or was revoked; .*disco cluster token create client$/,
 	);
+
 	const revoked = await apply({});
 	await members.deleteToken(revoked.tokenId, write);
 	expect(await refusal(revoked)).toMatch(/unknown or was revoked/);
 	expect(await refusal(await apply({ node: "n9" }))).toBe('the join token is valid only for node "n9"');
+
 	const used = await apply({});
 	expect(await refusal(used)).toBe("admitted");
 	expect(await refusal({ ...used, nodeId: id(3), node: "n3" })).toMatch(/^the join token has already been used/);
@@ -186,6 +195,7 @@ it("refuses tokens that are unknown, revoked, used, expired or for another node,
 		/^another agent has the name "n2"; .*disco cluster remove n2$/,
 	);
 	expect(await refusal(await apply({}, { node: "n3" }))).toMatch(/^another agent has or had the node ID 0{8}-/);
+
 	const late = await apply({}, { nodeId: id(4), node: "n4" });
 	await clock.advanceAsync(3 * 3_600_000);
 	expect(await refusal(late)).toMatch(
@@ -215,15 +225,18 @@ it("gives nothing to an agent that does not have the key of the node that it nam
 	const { tokens } = await members.admit(server, write);
 	const other = proof(createAgentKey());
 	const { publicKey } = server;
+
 	// Every agent sees a server's certificate, and therefore its public key.
 	const posing = await apply({}, { nodeId: id(1), node: "n1", ...other, publicKey });
 	await expect(members.admit(posing, write)).rejects.toThrow("the request was not signed for this connection");
+
 	const short = { binding: "", signature: sign("sha256", Buffer.alloc(0), key).toString("base64") };
 	await expect(members.admit({ ...server, ...short }, write)).rejects.toThrow("not signed for this connection");
 	// A snapshot contains the agents' tokens.
 	const renewal = { ...server, tokenId: "", secret: "", agentToken: tokens?.agent ?? "" };
 	await expect(members.admit({ ...renewal, ...other }, write)).rejects.toThrow("was removed");
 	await expect(members.admit({ ...renewal, node: "n3" }, write)).rejects.toThrow("was removed");
+
 	const renewed = await members.admit(renewal, write);
 	expect([renewed.kind, renewed.authorityKey]).toEqual(["server", undefined]);
 });
@@ -251,6 +264,7 @@ it("takes the vote of a removed server, but never that of the last one", async (
 		voter: true,
 	}));
 	const transfers: unknown[] = [];
+
 	const { members, apply } = await startCluster({
 		servers: () => servers,
 		remove: async (gone) => {
@@ -258,11 +272,13 @@ it("takes the vote of a removed server, but never that of the last one", async (
 		},
 		transferLeadership: async (to) => void transfers.push(to),
 	});
+
 	for (const number of [1, 2])
 		await members.admit(await apply({ kind: "server" }, { nodeId: id(number), node: `n${number}` }), write);
 	// The caller retries this and reaches the new leader.
 	await expect(members.remove("n1", write)).rejects.toMatchObject({ code: "NO_LEADER" });
 	expect(transfers).toEqual([undefined]);
+
 	await members.remove("n2", write);
 	await members.remove("n2", write);
 	expect(servers.map(({ node }) => node)).toEqual(["n1"]);
@@ -284,16 +300,19 @@ it("gets a gossip key that was created in the primary datacenter from there", as
 	const { members, apply } = await startCluster();
 	await members.admit(await apply({}), write);
 	const asked: unknown[] = [];
+
 	const gossipKey = async (...question: readonly unknown[]) => {
 		asked.push(question);
 		return "Aw==";
 	};
+
 	primary = {
 		datacenter: { datacenter: "dc0", join: [], servers: [] },
 		token: "replication",
 		enrollment: () => ({ gossipKey }) as unknown as EnrollmentEndpoints,
 		renew: () => Promise.reject(new Error("unused")),
 	};
+
 	try {
 		expect(await members.gossipKey("n2", "Bw==", write)).toBe("Aw==");
 	} finally {
@@ -365,6 +384,7 @@ it("forgets agents that cannot return, unless its clock seems to be wrong", asyn
 	class LaterClock extends FakeClock {
 		override nowMs = () => super.nowMs() + passedDays * 86_400_000;
 	}
+
 	const { members, apply, acl } = await startCluster({}, 1, new LaterClock());
 	const admit = async (number: number) =>
 		members.admit(await apply({}, { nodeId: id(number), node: `n${number}` }), write);
@@ -374,14 +394,17 @@ it("forgets agents that cannot return, unless its clock seems to be wrong", asyn
 	await members.remove("n3", write);
 	passedDays = 80;
 	await admit(4);
+
 	expect(await nodes()).toEqual(["n2", "n3", "n4"]);
 	passedDays = 121;
 	await admit(5);
 	expect(await nodes()).toEqual(["n2", "n4", "n5"]);
+
 	passedDays = 456;
 	// Nearly all certificates appear to have expired, which suggests that the clock is wrong.
 	await admit(6);
 	expect(await nodes()).toEqual(["n2", "n4", "n5", "n6"]);
+
 	for (const number of [7, 8, 9]) await admit(number);
 	expect(await nodes()).toEqual(["n4", "n5", "n6", "n7", "n8", "n9"]);
 	expect((await acl.ownToken({ ...read, token: tokens?.agent ?? "" })).value).toBeUndefined();
@@ -391,11 +414,13 @@ it("refuses requests in which anything was altered, and changes nothing", async 
 	const { members, apply, store } = await startCluster();
 	const applicant = await apply({ node: "n2" });
 	const before = JSON.stringify([store.enrollment.tokens(), store.enrollment.admissions()]);
+
 	const flipped = (text: string) => {
 		const bytes = Buffer.from(text, "base64");
 		bytes[3] = 1 ^ (bytes[3] ?? 0);
 		return bytes.toString("base64");
 	};
+
 	const altered = {
 		tokenId: "00000000",
 		secret: flipped(applicant.secret),
@@ -406,6 +431,7 @@ it("refuses requests in which anything was altered, and changes nothing", async 
 		signature: flipped(applicant.signature),
 		binding: flipped(applicant.binding),
 	};
+
 	for (const [field, value] of Object.entries(altered))
 		await expect(members.admit({ ...applicant, [field]: value }, write), field).rejects.toMatchObject({
 			code: "JOIN_REFUSED",

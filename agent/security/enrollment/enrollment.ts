@@ -15,20 +15,20 @@ import {
 	type Admission,
 	type CertifiedAgent,
 	caId,
-	toCaKey,
-	signAgentCertificate,
-	signDatacenterCertificate,
 	datacenterEntry,
 	datacenterOfEntry,
 	provenAddresses,
 	routesKeyId,
 	type SignerAccess,
+	signAgentCertificate,
+	signDatacenterCertificate,
+	toCaKey,
 	unlockSealKey,
 	unsealRoutesKey,
 } from "../identity/index.ts";
 import { deleteTokens } from "./agent-acl-tokens.ts";
 import { type AdmissionSettings, admitConsul, requireRoom } from "./consul-clients.ts";
-import { createTokens, datacenterAdmission, type DatacenterLinks, primaryAdmission } from "./datacenter.ts";
+import { createTokens, type DatacenterLinks, datacenterAdmission, primaryAdmission } from "./datacenter.ts";
 import { createFollowers } from "./follow.ts";
 import { hashPublicKey, permitJoin } from "./join-permission.ts";
 import { joinTokenEndpoints } from "./join-tokens.ts";
@@ -130,7 +130,8 @@ async function removeNode(server: Server, deps: Dependencies, node: string): Pro
 	await removeAgent(node, {
 		admissions: server.store.enrollment.admissions(),
 		pool: deps.pool,
-		markRemoved: (found) => server.write(localWrite, enrollmentCommand({ kind: "update", admission: { ...found, isRemoved: true } })),
+		markRemoved: (found) =>
+			server.write(localWrite, enrollmentCommand({ kind: "update", admission: { ...found, isRemoved: true } })),
 	});
 	for (const each of server.store.enrollment.admissions())
 		if (each.node === node && each.isRemoved && deps.acl !== undefined) await deleteTokens(deps.acl, each.accessorIds);
@@ -150,7 +151,12 @@ async function openCluster(server: Server, deps: Dependencies, options: WriteOpt
 }
 
 /** Deletes the records and tokens of agents that can never rejoin. */
-async function forgetGoneAgents(server: Server, deps: Dependencies, acl: AclEndpoints, options: WriteOptions): Promise<void> {
+async function forgetGoneAgents(
+	server: Server,
+	deps: Dependencies,
+	acl: AclEndpoints,
+	options: WriteOptions,
+): Promise<void> {
 	const gone = goneAgents(server.store.enrollment.admissions(), deps.clock.nowMs());
 	if (gone.length === 0 || (deps.pool?.dataFormat?.() ?? forgetCommandFormat) < forgetCommandFormat) return;
 	for (const { accessorIds } of gone) await deleteTokens(acl, accessorIds);

@@ -3,7 +3,7 @@ import { describeDuration } from "../../../lib/api/verdict/duration.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import type { AclEndpoints } from "../../endpoints/index.ts";
 import type { AdmissionRecord, EnrollmentTable, JoinTokenRecord } from "../../state/index.ts";
-import { type BoundJoinRequest, caId, clockHint, isSigned, invalidNodeNameMessage } from "../identity/index.ts";
+import { type BoundJoinRequest, caId, clockHint, invalidNodeNameMessage, isSigned } from "../identity/index.ts";
 import { isIdentityName } from "../policy/index.ts";
 import { replicationTemplate } from "./datacenter.ts";
 import { hashJoinSecret } from "./join-tokens.ts";
@@ -45,7 +45,9 @@ export async function permitJoin(
 		throw refused(`the join token is unknown or was revoked; ${advice("client")}`);
 	if (token.expiresMs <= nowMs) {
 		const hint = clockHint(applicant.clockMs, nowMs);
-		throw refused(`the join token expired ${describeDuration(nowMs - token.expiresMs)} ago${hint}; ${advice(token.kind)}`);
+		throw refused(
+			`the join token expired ${describeDuration(nowMs - token.expiresMs)} ago${hint}; ${advice(token.kind)}`,
+		);
 	}
 	if (token.node !== "" && token.node !== node) throw refused(`the join token is valid only for node "${token.node}"`);
 

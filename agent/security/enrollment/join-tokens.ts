@@ -1,7 +1,7 @@
 import { createHash, randomBytes } from "node:crypto";
 import type { Clock } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import type { EnrollmentEndpoints, Server, RedactedJoinToken, WriteOptions } from "../../endpoints/index.ts";
+import type { EnrollmentEndpoints, RedactedJoinToken, Server, WriteOptions } from "../../endpoints/index.ts";
 import type { EnrollmentRecord } from "../../state/index.ts";
 import { caHash, encodeJoinToken, invalidNodeNameMessage } from "../identity/index.ts";
 import { isIdentityName } from "../policy/index.ts";

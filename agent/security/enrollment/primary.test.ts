@@ -2,7 +2,13 @@ import { X509Certificate } from "node:crypto";
 import { expect, it } from "vitest";
 import { write } from "../../datacenter/testing/test-server.ts";
 import { createAgentKey, datacenterSigner, decodeJoinToken } from "../identity/index.ts";
-import { testNodeId, advanceWithAgents, privateKeyPem, createKeyProof, startCluster } from "./testing/secure-cluster.ts";
+import {
+	advanceWithAgents,
+	createKeyProof,
+	privateKeyPem,
+	startCluster,
+	testNodeId,
+} from "./testing/secure-cluster.ts";
 
 /** Starts a primary datacenter, and `dc2`, which has joined it. Each has one agent. */
 async function startDatacenters() {
@@ -32,6 +38,7 @@ async function startDatacenters() {
 			renew: ({ privateKey }) => ask(privateKeyPem(privateKey), { agentToken }),
 		},
 	});
+
 	return { primary, second, clock };
 }
 
@@ -41,11 +48,13 @@ it("replaces another datacenter's CA too, and waits for its agents", async () =>
 	await advanceWithAgents(clock, 60_000, [primary.first, second.first]);
 	await enrollment.rotateAuthority(false, write);
 	await advanceWithAgents(clock, 60_000, [primary.first]);
+
 	const renewing = await enrollment.authority(write);
 	expect(renewing).toMatchObject({ step: "renew", waiting: [{ node: "*.dc2", need: "certificate" }] });
 	await advanceWithAgents(clock, 60_000, [primary.first, second.first]);
 	expect((await enrollment.authority(write)).step).toBe("none");
 	expect([primary.first.trusts(), second.first.trusts()]).toEqual([[renewing.signerId], [renewing.signerId]]);
+
 	const [root, own] = [primary, second].map(
 		({ store }) => new X509Certificate(store.enrollment.get().value?.signer.certificate ?? ""),
 	);

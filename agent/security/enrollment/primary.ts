@@ -8,10 +8,10 @@ import {
 	caId,
 	createAgentKey,
 	datacenterEntry,
-	parseDatacenterId,
 	datacenterSigner,
-	sealFor,
 	findSignerId,
+	parseDatacenterId,
+	sealFor,
 } from "../identity/index.ts";
 import type { PrimaryConnection } from "./datacenter.ts";
 import type { Followers } from "./follow.ts";

@@ -2,7 +2,7 @@ import { X509Certificate } from "node:crypto";
 import { expect, it } from "vitest";
 import { write } from "../../datacenter/testing/test-server.ts";
 import { pendingAgentNeed } from "./rotation.ts";
-import { testNodeId, join, advanceWithAgents, startCluster } from "./testing/secure-cluster.ts";
+import { advanceWithAgents, join, startCluster, testNodeId } from "./testing/secure-cluster.ts";
 
 const dayMs = 86_400_000;
 const fail = (): never => {
@@ -14,22 +14,26 @@ it("replaces the CA step by step, and keeps the old one for an agent that is una
 	const present = [first, await join(enrollment, clock, { number: 2, kind: "client" })];
 	const away = await join(enrollment, clock, { number: 3, kind: "client" });
 	await advanceWithAgents(clock, 60_000, present);
+
 	const begun = await enrollment.rotateAuthority(false, write);
 	expect(begun).toMatchObject({ step: "trust", signerId: previous, isUrgent: false });
 	expect(begun.waiting.map(({ node, need }) => [node, need])).toEqual([
 		["n1", "trust"],
 		["n2", "trust"],
 	]);
+
 	// The second call continues the same rotation.
 	expect(await enrollment.rotateAuthority(false, write)).toEqual(begun);
 	// Nothing happens while a connected agent does not trust the new CA.
 	await clock.advanceAsync(20_000);
 	expect((await enrollment.authority(write)).step).toBe("trust");
+
 	await advanceWithAgents(clock, 30_000, present);
 	const renewed = await enrollment.authority(write);
 	expect(renewed).toMatchObject({ step: "renew", waiting: [{ node: "n3", need: "certificate", isReachable: false }] });
 	expect(renewed.signerId).not.toBe(previous);
 	expect(present.map((each) => each.signerId())).toEqual([renewed.signerId, renewed.signerId]);
+
 	await advanceWithAgents(clock, 30_000, [...present, away]);
 	expect(await enrollment.authority(write)).toMatchObject({ step: "none", waiting: [] });
 	await advanceWithAgents(clock, 5_000, [...present, away]);
@@ -52,14 +56,17 @@ it("removes agents that are away, and all join tokens, after a theft", async () 
 	const { enrollment, clock, store, first } = await startCluster();
 	const away = await join(enrollment, clock, { number: 2, kind: "client" });
 	await enrollment.createToken({ kind: "client", ttlMs: dayMs, uses: 1, node: "" }, write);
+
 	// This supersedes a rotation that is in progress, because the old CA signed the new one.
 	await enrollment.rotateAuthority(false, write);
 	await advanceWithAgents(clock, 20_000, [first]);
+
 	const { isUrgent } = await enrollment.rotateAuthority(true, write);
 	expect([isUrgent, await enrollment.tokens(write)]).toEqual([true, []]);
 	await advanceWithAgents(clock, 60_000, [first]);
 	expect((await enrollment.authority(write)).step).toBe("none");
 	expect(first.trusts()).toHaveLength(1);
+
 	const revoked = store.enrollment.get().value?.revoked;
 	// The CA that was meant to replace the stolen one is revoked too, because the stolen one signed it.
 	expect(revoked).toEqual([expect.stringMatching(/^CN=disco dc1 \d{4}-/), "CN=disco dc1"]);
@@ -102,12 +109,14 @@ it("lets a server sign with a new CA that became active while the server was bei
 	const { createIndex: _, modifyIndex: index, ...content } = store.enrollment.get().value ?? fail();
 	const { next, ...rotation } = content.rotation ?? fail();
 	const isAdmitted = store.enrollment.admission;
+
 	// The new server is first looked up after the leader has read which CA is signing.
 	store.enrollment.admission = (id) => {
 		store.enrollment.admission = isAdmitted;
 		store.enrollmentChange(2_000, { kind: "set", content: { ...content, rotation, signer: next ?? fail() }, index });
 		return store.enrollment.admission(id);
 	};
+
 	const second = await join(enrollment, clock, { number: 2, kind: "server" });
 	expect(Object.keys(store.enrollment.get().value?.signer.sealKeys ?? {})).toEqual([testNodeId(1), testNodeId(2)]);
 	await advanceWithAgents(clock, 60_000, [first, second]);

@@ -3,7 +3,7 @@ import type { Server } from "../../endpoints/index.ts";
 import type { AdmissionRecord, EnrollmentRecord } from "../../state/index.ts";
 import { routesKeyAbility, routesKeyId, sealFor } from "../identity/index.ts";
 import type { Followers } from "./follow.ts";
-import { updateEnrollment, serverKeys } from "./rotation.ts";
+import { serverKeys, updateEnrollment } from "./rotation.ts";
 import { isToolToken } from "./tool-tokens.ts";
 
 /**

@@ -66,6 +66,7 @@ async function start(stage: ClusterStage | undefined, pool: Partial<ServerPool> 
 	const ca = createCa({ commonName: "disco dc1" }, { days: 1, nowMs: clock.nowMs() }).certificate;
 	const signer = { certificate: ca, chain: [], sealedKey: "", sealKeys: {} };
 	const content = { authorities: [ca], signer, domain: "consul", ...(stage === undefined ? {} : { stage }) };
+
 	store.enrollmentChange(1_000, { kind: "create", content });
 	const joined = {
 		...({ nodeId: "id-s1", node: "s1", kind: "server", keyHash: "", tokenId: "" } as const),
@@ -74,13 +75,16 @@ async function start(stage: ClusterStage | undefined, pool: Partial<ServerPool> 
 		accessorIds: [],
 		isRemoved: false,
 	};
+
 	store.enrollmentChange(1_001, { kind: "admit", admission: joined, usedToken: "" });
 	const { enrollment } = endpoints;
+
 	const follow = async () => {
 		const present = store.enrollment.get().value?.stage;
 		const report = { ...followerIn("offered").report, nodeId: "id-s1", node: "s1" };
 		await enrollment.follow({ ...report, ...(present === undefined ? {} : { stage: present }) }, read);
 	};
+
 	const change = (direction: "next" | "back", isForced = false) =>
 		enrollment.changeStage({ direction, isForced }, write);
 	return { agents, enrollment, follow, change, store, clock };

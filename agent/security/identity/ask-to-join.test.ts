@@ -33,6 +33,7 @@ async function startServer({
 	const certificate = signCertificate(issuer, { publicKey: keys.publicKey, subject, days: 90, nowMs });
 	const received: string[] = [];
 	const options = { cert: certificate + issuer.certificate, key: keys.privateKey, ALPNProtocols: [joinProtocol] };
+
 	const server = createServer(options, (socket) => {
 		socket.on("error", () => undefined);
 		socket.on("data", (line) => {
@@ -46,6 +47,7 @@ async function startServer({
 			socket.end(alter(JSON.stringify(isSigned ? { error: "", admission } : { error: "the signature is wrong" })));
 		});
 	});
+
 	servers.push(server);
 	await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
 	return { address: `127.0.0.1:${(server.address() as AddressInfo).port}`, received };

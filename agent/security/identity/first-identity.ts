@@ -3,7 +3,7 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { createKeyPair } from "../../../lib/x509/index.ts";
 import type { Identity } from "./identity.ts";
 import { createSealKey, seal } from "./seal.ts";
-import { toCaKey, signAgentCertificate, type Signer } from "./signer.ts";
+import { type Signer, signAgentCertificate, toCaKey } from "./signer.ts";
 
 /** The first server of a datacenter. */
 export interface FirstServer

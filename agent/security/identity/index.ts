@@ -1,9 +1,9 @@
 /** Joining a cluster created by `disco cluster init`, and the identity that each of its agents stores. */
 
 export {
-	readIncarnation,
 	incarnationTag,
 	incarnationTags,
+	readIncarnation,
 	type TaggedMember,
 	withoutOtherIncarnations,
 } from "../../../lib/api/incarnation.ts";
@@ -16,7 +16,7 @@ export {
 	createAgentKey,
 } from "./ask-to-join.ts";
 export { type FirstServer, firstIdentity, type GivenCa, givenSigner } from "./first-identity.ts";
-export { type IncarnationChoice, followIncarnations, type IncarnationFollower } from "./follow-incarnations.ts";
+export { followIncarnations, type IncarnationChoice, type IncarnationFollower } from "./follow-incarnations.ts";
 export {
 	type CaKey,
 	changeIdentity,
@@ -58,17 +58,17 @@ export { createSealKey, seal, sealFor } from "./seal.ts";
 export {
 	type CertifiedAgent,
 	caId,
-	toCaKey,
-	signAgentCertificate,
 	createSigner,
-	signDatacenterCertificate,
-	parseDatacenterId,
 	datacenterSigner,
-	unsealSigner,
+	findSignerId,
 	ownSigner,
+	parseDatacenterId,
 	type Signer,
 	type SignerAccess,
-	unlockSealKey,
+	signAgentCertificate,
+	signDatacenterCertificate,
 	signerAccess,
-	findSignerId,
+	toCaKey,
+	unlockSealKey,
+	unsealSigner,
 } from "./signer.ts";

@@ -7,13 +7,13 @@ import type { Identity } from "./identity.ts";
 import { sealFor, unsealOwn } from "./seal.ts";
 import {
 	caId,
-	signAgentCertificate,
 	createSigner,
-	signDatacenterCertificate,
 	datacenterSigner,
 	ownSigner,
 	type Signer,
 	type SignerAccess,
+	signAgentCertificate,
+	signDatacenterCertificate,
 } from "./signer.ts";
 
 const nowMs = Date.now();
@@ -42,6 +42,7 @@ async function areAccepted(signer: Signer, trusted: string, options: Parameters<
 		socket.end("in"),
 	);
 	await new Promise<void>((resolve) => listening.listen(0, "127.0.0.1", resolve));
+
 	const { port } = listening.address() as AddressInfo;
 	const socket = connect({
 		...files,
@@ -49,11 +50,13 @@ async function areAccepted(signer: Signer, trusted: string, options: Parameters<
 		host: "127.0.0.1",
 		servername: `server.${options.datacenter ?? "dc1"}.consul`,
 	});
+
 	const response = await new Promise<string>((resolve) => {
 		socket.on("data", (data) => resolve(data.toString()));
 		socket.on("error", () => resolve(""));
 		socket.on("close", () => resolve(""));
 	});
+
 	socket.destroy();
 	listening.close();
 	return response === "in";
@@ -87,6 +90,7 @@ it("gives the key only to servers for which it was encrypted, or that have the s
 	const { sealKey, ...signer } = createSigner("first", { nowMs, servers });
 	const { cert } = certified(signer);
 	expect(new X509Certificate(cert).verify(new X509Certificate(signer.certificate).publicKey)).toBe(true);
+
 	const other = { nodeId: "id-2", privateKey: pemOf(), sealKey: "" };
 	const agent = {
 		node: "x",
@@ -97,6 +101,7 @@ it("gives the key only to servers for which it was encrypted, or that have the s
 		nowMs,
 	} as const;
 	const sign = (own: SignerAccess) => signAgentCertificate({ signer, domain: "consul" }, agent, own);
+
 	expect(() => sign(other)).toThrow(/cannot decrypt the key/);
 	expect(() => sign({ ...other, nodeId: "id-1" })).toThrow(/cannot decrypt the key/);
 	expect(sign({ ...other, sealKey })).toContain("BEGIN CERTIFICATE");

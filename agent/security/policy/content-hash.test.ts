@@ -15,6 +15,7 @@ it("hashes policies, roles and tokens like Consul", () => {
 		policies: ["c826eeee-3650-024d-7221-686aedea2187"],
 		nodeIdentities: [{ node: "n", datacenter: "dc1" }],
 	};
+
 	expect(base64(roleHash(role))).toBe("U5VGNl7klF7EegVuD5/4R4Y+fhdVHbIy4G2AIDXIFyA=");
 	const token = {
 		...none,
@@ -24,6 +25,7 @@ it("hashes policies, roles and tokens like Consul", () => {
 		roles: ["52b61477-70e0-e8b1-004e-ce17a0f3e494"],
 		serviceIdentities: [{ service: "web", datacenters: [] }],
 	};
+
 	expect(base64(tokenHash(token))).toBe("qPWBvX5D9XzNmP64//W64OvIHnXExu2tGayMcdDwb0g=");
 });
 

@@ -55,7 +55,9 @@ const policiesPerStep = 16;
 function policyHashInSteps(policy: HashedPolicy): Steps<Uint8Array> {
 	const steps =
 		policyHashes.get(policy) ??
-		sharedSteps(blake2b256InSteps(concatToBytes([policy.name, policy.description, policy.rules, ...policy.datacenters])));
+		sharedSteps(
+			blake2b256InSteps(concatToBytes([policy.name, policy.description, policy.rules, ...policy.datacenters])),
+		);
 	policyHashes.set(policy, steps);
 	return steps();
 }

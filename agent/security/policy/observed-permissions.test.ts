@@ -35,9 +35,11 @@ it("counts for each address, also lists that all of them may read", () => {
 	const { permissions } = observe(found);
 	permissions.allows(read("key"), "a");
 	address = "10.0.0.2";
+
 	// A new object is needed, because lists are filtered only once per permissions object.
 	expect(observe(found).permissions).not.toBe(permissions);
 	observe(found).permissions.allows(read("key"), "b");
+
 	const other = new UseLog();
 	other.merge(uses.list());
 	expect(other.list()).toEqual([
@@ -63,17 +65,21 @@ it("records a use again after a minute, even if the response was shared", () => 
 	permissions.allows(read("key"), "a");
 	permissions.allows(read("key"), "b");
 	nowMs = 59_999;
+
 	expect(observe(found).permissions).toBe(permissions);
 	nowMs = 60_000;
 	expect(observe(found).permissions).not.toBe(permissions);
+
 	observe(found).permissions.allows(read("key"), "a");
 	nowMs = 70_000;
 	expect(uses.list()[0]?.uses).toEqual([{ permission: "key:read", names: ["b", "a"], hasMore: false, ages: [70, 10] }]);
+
 	const leader = new UseLog(undefined, () => nowMs);
 	leader.merge(uses.list());
 	nowMs = 80_000;
 	leader.merge([
 		{ accessorId: "id", address: "", uses: [{ permission: "key:read", names: ["b"], hasMore: false, ages: [90] }] },
 	]);
+
 	expect(leader.list()[0]?.uses[0]?.ages).toEqual([80, 20]);
 });

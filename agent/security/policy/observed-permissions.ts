@@ -13,7 +13,10 @@ import type { UseLog } from "./use-log.ts";
  *
  * With `countsOnly`, denials are also recorded and then allowed, except for the `acl` resource.
  */
-export function createPermissionsObserver(uses: UseLog, countsOnly = false): <Found extends TokenPermissions>(found: Found) => Found {
+export function createPermissionsObserver(
+	uses: UseLog,
+	countsOnly = false,
+): <Found extends TokenPermissions>(found: Found) => Found {
 	const Wrapper = countsOnly ? CountedPermissions : ObservedPermissions;
 	let cache = new WeakMap<TokenPermissions, Map<string, TokenPermissions>>();
 	let byToken = new WeakMap<Authorizer, Map<string, Authorizer>>();

@@ -146,7 +146,8 @@ class RuleReader {
 			this.#error(rule.at, `${path} has no policy; use ${path} { policy = "read" }`);
 		} else this.#add(this.#readLevel(policy.value, path, rule.resource === "key"), rule);
 
-		const intentions = rule.resource === "service" ? findLastEntry(block.entries, "intentions", this.#warnOverridden) : undefined;
+		const intentions =
+			rule.resource === "service" ? findLastEntry(block.entries, "intentions", this.#warnOverridden) : undefined;
 		const isSet = intentions?.value.kind !== "string" || intentions.value.value !== "";
 		if (intentions !== undefined && isSet) this.#readLevel(intentions.value, `intentions of ${path}`, false);
 	}

@@ -85,11 +85,13 @@ it("notes only what the default policy alone allows, for each token", () => {
 	expect(log.list()).toEqual([]);
 	expect(observed.allows({ resource: "key", access: "write" }, "b")).toBe(true);
 	expect(observed.allowsTree("c/")).toBe(true);
+
 	const uses = [
 		{ permission: "key:write", names: ["b"], hasMore: false, ages: [0] },
 		{ permission: "key:write-prefix", names: ["c/"], hasMore: false, ages: [0] },
 	];
 	expect(log.list()).toEqual([{ accessorId: "1", address: "", uses }]);
+
 	const other = new UseLog();
 	other.merge(log.list());
 	other.merge(log.list());

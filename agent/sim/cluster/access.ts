@@ -5,10 +5,10 @@ import type { AclSettings } from "../../security/authorization/acl/family.ts";
 import type { ServerPermissions } from "../../security/authorization/guard/found-permissions.ts";
 import { guardEndpoints } from "../../security/authorization/guard/guard-endpoints.ts";
 import { createServerPermissions } from "../../security/authorization/guard/server-permissions.ts";
-import { type TargetServer, type ClientWorld, Client, notLeaderError } from "./clients.ts";
-import type { Workload, StartedServer } from "./workloads.ts";
+import { Client, type ClientWorld, notLeaderError, type TargetServer } from "./clients.ts";
 import { toCanonicalJson } from "./compare-stores.ts";
 import { type Period, PermissionHistory } from "./permission-history.ts";
+import type { StartedServer, Workload } from "./workloads.ts";
 
 const managementToken = "11111111-1111-4111-8111-111111111111";
 const adminWrites = { datacenter: "", token: managementToken };
@@ -94,7 +94,9 @@ class AccessWorkload implements Workload {
 	readonly #world: ClientWorld;
 	readonly #sabotage: AccessSabotage;
 	readonly #guarded = new WeakMap<TargetServer, GuardedEndpoints>();
-	readonly #accounts = (["policy", "links", "role", "token"] as const).map((kind, index) => new Account(kind, index + 1));
+	readonly #accounts = (["policy", "links", "role", "token"] as const).map(
+		(kind, index) => new Account(kind, index + 1),
+	);
 	readonly #ready = new Set<Account>();
 	#valueCount = 0;
 	readonly #stores = new Map<TargetServer, StartedServer["store"]>();
@@ -164,7 +166,9 @@ class AccessWorkload implements Workload {
 	};
 
 	readonly work = async (shouldStop: () => boolean): Promise<void> => {
-		const users = Array.from({ length: userCount }, (_, index) => this.#sendRequests(new Client(this.#world, `user${index}`), shouldStop));
+		const users = Array.from({ length: userCount }, (_, index) =>
+			this.#sendRequests(new Client(this.#world, `user${index}`), shouldStop),
+		);
 		await Promise.all([this.#runAdmin(new Client(this.#world, "admin"), shouldStop), ...users]);
 	};
 
@@ -256,8 +260,12 @@ class AccessWorkload implements Workload {
 			});
 
 			const isNew =
-				(await client.ask(async () => this.#endpointsFor(client).acl.token(account.accessorId, adminReads))).value === undefined;
-			if (isNew) await client.ask(async () => this.#endpointsFor(client).acl.setToken(buildToken(account, granted), true, adminWrites));
+				(await client.ask(async () => this.#endpointsFor(client).acl.token(account.accessorId, adminReads))).value ===
+				undefined;
+			if (isNew)
+				await client.ask(async () =>
+					this.#endpointsFor(client).acl.setToken(buildToken(account, granted), true, adminWrites),
+				);
 
 			account.history.changed(granted, { beganMs: invokedMs, endedMs: this.#world.clock.monotonicMs() });
 			return true;
@@ -297,7 +305,9 @@ class AccessWorkload implements Workload {
 		const invokedMs = clock.monotonicMs();
 
 		try {
-			const allowed = await client.ask(async () => falseIfDenied(request(this.#endpointsFor(client), account, client.server)));
+			const allowed = await client.ask(async () =>
+				falseIfDenied(request(this.#endpointsFor(client), account, client.server)),
+			);
 			if (allowed === false) return false;
 
 			const period: Period | undefined =
@@ -345,7 +355,11 @@ function buildToken({ kind, name, accessorId, secretId }: Account, state: Permis
  * Grants or revokes the permission. Returns the error message if the change was rejected without taking effect, and
  * undefined on success.
  */
-async function changePermission({ acl }: GuardedEndpoints, account: Account, state: PermissionState): Promise<string | undefined> {
+async function changePermission(
+	{ acl }: GuardedEndpoints,
+	account: Account,
+	state: PermissionState,
+): Promise<string | undefined> {
 	const { kind, accessorId } = account;
 
 	try {

@@ -1,7 +1,7 @@
 import { type Endpoints, openToAll } from "../../endpoints/index.ts";
-import { type TargetServer, type ClientWorld, Client, KeyHistories, runKeyClient } from "./clients.ts";
-import type { Workload, StartedServer } from "./workloads.ts";
+import { Client, type ClientWorld, KeyHistories, runKeyClient, type TargetServer } from "./clients.ts";
 import { type CacheSabotage, HttpApi } from "./http-api.ts";
+import type { StartedServer, Workload } from "./workloads.ts";
 
 const dir = "/v1/kv/cached/";
 const keys = ["cached/a", "cached/b"] as const;
@@ -61,13 +61,20 @@ class CachedResponsesWorkload implements Workload {
 
 	readonly started = (startedServer: StartedServer & { readonly endpoints: Endpoints }): void => {
 		const endpoints = openToAll(startedServer.endpoints);
-		const api = new HttpApi(this.#world, { ...startedServer, endpoints, permissions: undefined, sabotage: this.#sabotage });
+		const api = new HttpApi(this.#world, {
+			...startedServer,
+			endpoints,
+			permissions: undefined,
+			sabotage: this.#sabotage,
+		});
 		this.#serverApis.set(startedServer.server, { api, store: startedServer.store, seen: new Map() });
 	};
 
 	readonly work = async (shouldStop: () => boolean): Promise<void> => {
 		const histories = new KeyHistories();
-		const writers = ["e1", "e2"].map((name) => runKeyClient(new Client(this.#world, name), histories, keys, shouldStop));
+		const writers = ["e1", "e2"].map((name) =>
+			runKeyClient(new Client(this.#world, name), histories, keys, shouldStop),
+		);
 		const readers = Array.from({ length: readerCount }, () => this.#read(shouldStop));
 		await Promise.all([...writers, ...readers]);
 	};

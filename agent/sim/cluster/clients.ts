@@ -90,7 +90,9 @@ export class Client {
 	#askOnce<Value>(request: (endpoints: Endpoints) => Promise<Value>): Promise<Value> {
 		const { world, server } = this;
 		return new Promise((resolve, reject) => {
-			const timeout = world.clock.after(requestTimeoutMs, () => reject(new UnknownOutcomeError("the request timed out")));
+			const timeout = world.clock.after(requestTimeoutMs, () =>
+				reject(new UnknownOutcomeError("the request timed out")),
+			);
 
 			const rejectAsDown = () => {
 				timeout.cancel();

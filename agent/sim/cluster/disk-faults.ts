@@ -1,5 +1,5 @@
-import { changeAtLeader, isCatchingUp } from "./raft-configuration.ts";
 import type { Cluster } from "./cluster.ts";
+import { changeAtLeader, isCatchingUp } from "./raft-configuration.ts";
 import type { SimulatedServer } from "./server.ts";
 
 /** Maximum free space on a nearly full disk. It is too little for more than a few writes. */

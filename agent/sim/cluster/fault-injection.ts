@@ -1,6 +1,6 @@
-import { changeAtLeader } from "./raft-configuration.ts";
 import type { Cluster } from "./cluster.ts";
 import { damageFile, fillDisks, loseData, replaceDisk } from "./disk-faults.ts";
+import { changeAtLeader } from "./raft-configuration.ts";
 import type { SimulatedServer } from "./server.ts";
 
 const badWeather = { delayMsMin: 1, delayMsMax: 400, lossRate: 0.1, duplicateRate: 0 };

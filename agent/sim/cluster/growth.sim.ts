@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { seedsTimeoutMs } from "../timeout.ts";
-import { changeAtLeader, mustStay } from "./raft-configuration.ts";
 import type { Cluster } from "./cluster.ts";
+import { changeAtLeader, mustStay } from "./raft-configuration.ts";
 import { runCluster } from "./run.ts";
 
 const seedCount = process.env["DISCO_EXPLORE"] === undefined ? 2 : 2_000;
@@ -43,6 +43,7 @@ it("one server grows to five and shrinks to one under faults, and nothing is los
 }, async () => {
 	const sums = { seeds: 0, elections: 0, acknowledgedWrites: 0, seenAlone: 0, seenFive: 0 };
 	const seeds = process.env["SIM_SEED"] === undefined ? undefined : [Number(process.env["SIM_SEED"])];
+
 	for (const seed of seeds ?? Array.from({ length: seedCount }, (_, at) => at + 1)) {
 		await new Promise((resolve) => setImmediate(resolve));
 		const sizes = new Set<number>();
@@ -58,6 +59,7 @@ it("one server grows to five and shrinks to one under faults, and nothing is los
 		if (sizes.has(1)) sums.seenAlone++;
 		if (sizes.has(5)) sums.seenFive++;
 	}
+
 	process.stdout.write(`one server that grows: ${JSON.stringify(sums)}\n`);
 	if (seeds !== undefined) return;
 	expect(sums.seenAlone).toBeGreaterThan(seedCount / 2);

@@ -7,8 +7,8 @@ import { createDispatcher, createQuickTake } from "../../http/server/listener.ts
 import { createOpenRequests } from "../../http/server/open-requests.ts";
 import type { ServerPermissions } from "../../security/authorization/guard/found-permissions.ts";
 import type { ClientWorld } from "./clients.ts";
-import type { StartedServer } from "./workloads.ts";
 import { type HttpResponse, SimulatedSocket } from "./simulated-socket.ts";
+import type { StartedServer } from "./workloads.ts";
 
 /** Bugs that a test can plant in the caches, to check that the simulation finds them. */
 export interface CacheSabotage {
@@ -116,13 +116,18 @@ export class HttpApi {
 	}
 }
 
-function sabotagedStore({ store, clock, sabotage: { invalidationDelayMs } }: HttpApiDependencies): CacheOptions["store"] {
+function sabotagedStore({
+	store,
+	clock,
+	sabotage: { invalidationDelayMs },
+}: HttpApiDependencies): CacheOptions["store"] {
 	if (invalidationDelayMs === undefined) return store;
 	return {
 		get changes() {
 			return store.changes;
 		},
-		listen: (listener) => store.listen((...change) => void clock.after(invalidationDelayMs, () => listener?.(...change))),
+		listen: (listener) =>
+			store.listen((...change) => void clock.after(invalidationDelayMs, () => listener?.(...change))),
 	};
 }
 

@@ -10,6 +10,7 @@ it("writes go on soon after the leader's power is cut", { timeout: 600_000 }, as
 	const world = new Cluster({ seed: 1, serverCount: 3 });
 	const waitedMs: number[] = [];
 	let done = false;
+
 	void (async () => {
 		for (const server of world.servers) server.boot(true);
 		const client = new Client(world, "w");
@@ -18,6 +19,7 @@ it("writes go on soon after the leader's power is cut", { timeout: 600_000 }, as
 				(endpoints) => endpoints.kv.write({ operation: "set", key, value: new Uint8Array(), flags: 0n }, write),
 				1e3,
 			);
+
 		while (waitedMs.length < killCount) {
 			await set("before").catch(() => undefined);
 			await world.sleep(world.between(2_000, 3_000));
@@ -29,14 +31,17 @@ it("writes go on soon after the leader's power is cut", { timeout: 600_000 }, as
 			waitedMs.push(Math.round(world.clock.monotonicMs() - beganMs));
 			leader.boot();
 		}
+
 		done = true;
 	})();
+
 	while (!done) await world.run(10_000);
 	waitedMs.sort((a, b) => a - b);
 	const at = (part: number) => waitedMs[Math.floor((waitedMs.length - 1) * part)];
 	process.stdout.write(
 		`${killCount} leaders killed, writes waited (ms): least ${at(0)}, half ${at(0.5)}, 9 of 10 ${at(0.9)}, 99 of 100 ${at(0.99)}, most ${at(1)}\n`,
 	);
+
 	expect(world.invariants.violation).toBeUndefined();
 	// The times are simulated, so they are the same on every machine.
 	expect(at(0.5)).toBeLessThan(medianMsMax);

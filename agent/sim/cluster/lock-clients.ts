@@ -1,4 +1,4 @@
-import { type TargetServer, type ClientWorld, type Client, write } from "./clients.ts";
+import { type Client, type ClientWorld, type TargetServer, write } from "./clients.ts";
 import { clockErrorMax } from "./world.ts";
 
 const ttlMs = 10_000;

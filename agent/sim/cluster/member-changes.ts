@@ -1,8 +1,8 @@
-import { changeAtLeader, restoreConfiguration } from "./raft-configuration.ts";
 import type { Cluster } from "./cluster.ts";
 import { clearFaults } from "./fault-injection.ts";
-import type { Workload } from "./workloads.ts";
+import { changeAtLeader, restoreConfiguration } from "./raft-configuration.ts";
 import { waitForLeader } from "./schedules.ts";
+import type { Workload } from "./workloads.ts";
 
 /** With fewer voters than this, servers are only added, never removed. */
 const votersMin = 4;

@@ -31,10 +31,17 @@ export function simulatedTransport(world: World, from: NetworkNode, clock: Clock
 				const timer = clock.after(timeoutMs, () => reject(connectionLostError("the call timed out")));
 
 				const sendReply = (reply: Response) => {
-					transmit(world, { from: to.id, to: from.id }, arrivals, `${call.to.id} back ${chooseLane(call)}`, clock, () => {
-						timer.cancel();
-						resolve(reply);
-					});
+					transmit(
+						world,
+						{ from: to.id, to: from.id },
+						arrivals,
+						`${call.to.id} back ${chooseLane(call)}`,
+						clock,
+						() => {
+							timer.cancel();
+							resolve(reply);
+						},
+					);
 				};
 
 				const isDifferentServer = to.peer.id !== call.to.id && world.options.sabotage?.trustsAddresses !== true;

@@ -75,7 +75,10 @@ const bugs: readonly {
 	{
 		name: "full disks: the part of a write that was still stored stays in the log",
 		sabotage: {
-			disk: (disk) => ({ ...forwarded(disk), openAppend: async (path) => withoutTruncation(await disk.openAppend(path)) }),
+			disk: (disk) => ({
+				...forwarded(disk),
+				openAppend: async (path) => withoutTruncation(await disk.openAppend(path)),
+			}),
 		},
 		found: /does not start/,
 		firstSeed: 2,
@@ -264,6 +267,7 @@ function readWithVisitor(disk: Disk, visit: (bytes: Uint8Array, entry: RawEntry)
 		const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 		const salt = view.getUint32(20);
 		let begin = segmentHeaderBytes;
+
 		while (begin + entryHeaderBytes <= bytes.length) {
 			const end = begin + entryHeaderBytes + view.getUint32(begin + 4);
 			const next =
@@ -273,6 +277,7 @@ function readWithVisitor(disk: Disk, visit: (bytes: Uint8Array, entry: RawEntry)
 			if (next === undefined) return bytes.slice(0, begin);
 			begin = next;
 		}
+
 		return bytes;
 	};
 }

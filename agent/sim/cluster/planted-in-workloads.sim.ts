@@ -6,10 +6,10 @@ import { accessWorkload } from "./access.ts";
 import { cachedResponsesWorkload } from "./cached-responses.ts";
 import type { Cluster } from "./cluster.ts";
 import { clearFaults } from "./fault-injection.ts";
-import type { StartedServer } from "./workloads.ts";
 import { competingMemberChanges } from "./member-changes.ts";
 import { runCluster } from "./run.ts";
 import { transfersWorkload } from "./transfers.ts";
+import type { StartedServer } from "./workloads.ts";
 
 /**
  * Bugs outside the log, planted one at a time. If the simulator did not find them, its other results would prove
@@ -30,7 +30,9 @@ const bugs: readonly {
 	{
 		name: "a new leader checks permissions before it has applied the previous leader's changes",
 		run: {
-			workloads: [(world) => accessWorkload(world, { trustsNewLeaders: true, onRevoked: () => void replaceLeader(world) })],
+			workloads: [
+				(world) => accessWorkload(world, { trustsNewLeaders: true, onRevoked: () => void replaceLeader(world) }),
+			],
 			faults: async () => undefined,
 		},
 		found: /^access: .* was allowed without permission/,

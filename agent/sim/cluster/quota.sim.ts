@@ -1,11 +1,11 @@
 import { expect, it } from "vitest";
 import { errorCode } from "../../../lib/errors.ts";
-import { encodeCommand, StateQuota, measureSnapshot, createStateMachine } from "../../fsm/index.ts";
+import { createStateMachine, encodeCommand, measureSnapshot, StateQuota } from "../../fsm/index.ts";
 import { seedsTimeoutMs } from "../timeout.ts";
 import { Client, write } from "./clients.ts";
 import type { Cluster } from "./cluster.ts";
-import type { Workload } from "./workloads.ts";
 import { runCluster } from "./run.ts";
+import type { Workload } from "./workloads.ts";
 
 /** With seeds 8 and 243, writes reach a new leader before it has applied the entries of its predecessor. */
 const seeds = process.env["DISCO_EXPLORE"] === undefined ? [8, 243] : Array.from({ length: 500 }, (_, at) => at + 1);
@@ -29,6 +29,7 @@ interface Counts {
 function quotaWorkload(world: Cluster, counts: Counts, leaderBytes: number): Workload {
 	const refusedKeys = new Set<string>();
 	const stores = () => world.servers.flatMap(({ store, isUp }) => (isUp && store !== undefined ? [store] : []));
+
 	async function fill(client: Client, shouldStop: () => boolean): Promise<void> {
 		for (let count = 0, wasRefused = false; !shouldStop(); count++) {
 			await world.sleep(world.between(0, 400));
@@ -52,6 +53,7 @@ function quotaWorkload(world: Cluster, counts: Counts, leaderBytes: number): Wor
 				if (sizeBytes > 1.1 * quotaBytes) world.invariants.broken(`quota: a state has ${sizeBytes} bytes`);
 		}
 	}
+
 	return {
 		quota: ({ store, log }) =>
 			new StateQuota({
@@ -82,7 +84,12 @@ function quotaWorkload(world: Cluster, counts: Counts, leaderBytes: number): Wor
 }
 
 const run = (seed: number, counts: Counts, leaderBytes: number) =>
-	runCluster({ seed, serverCount: 3, faultsMs: 25_000, workloads: [(world) => quotaWorkload(world, counts, leaderBytes)] });
+	runCluster({
+		seed,
+		serverCount: 3,
+		faultsMs: 25_000,
+		workloads: [(world) => quotaWorkload(world, counts, leaderBytes)],
+	});
 
 it("no state exceeds the quota under faults, and deletes make room", { timeout: seedsTimeoutMs }, async () => {
 	const counts = { refused: 0, acceptedAfterRefusal: 0, forgotten: 0 };

@@ -8,7 +8,9 @@ import { RaftLog, type StateMachine, StreamTransport, serveRaftStream } from "..
 import { listenOnServerPort } from "../../rpc/wire/first-byte.ts";
 import { timings } from "./world.ts";
 
-/** Number of runs. These servers are not simulated: they run the same code on real disks and sockets, in one process. */
+/**
+ * Number of runs. These servers are not simulated: they run the same code on real disks and sockets, in one process.
+ */
 const killsMax = process.env["DISCO_EXPLORE"] === undefined ? 3 : 100;
 
 async function startServer(dir: string, id: string) {
@@ -22,6 +24,7 @@ async function startServer(dir: string, id: string) {
 			applied.splice(0, applied.length, ...(JSON.parse(whole) as string[]));
 		},
 	};
+
 	let handle: RaftLog<number>["handle"] = () => Promise.reject(new Error("not started"));
 	let self = { id, address: "" };
 	const listener = await listenOnServerPort({
@@ -32,6 +35,7 @@ async function startServer(dir: string, id: string) {
 		methods: new Map(),
 		onRaft: (connection) => serveRaftStream(connection, { self, handle: (...asked) => handle(...asked) }),
 	});
+
 	self = { id, address: `127.0.0.1:${listener.local.port}` };
 	const transport = new StreamTransport({ network: nodeNetwork, clock: nodeClock });
 	const log = new RaftLog({
@@ -44,8 +48,10 @@ async function startServer(dir: string, id: string) {
 		transport,
 		timings,
 	});
+
 	await log.start();
 	handle = (request, state) => log.handle(request, state);
+
 	return {
 		self,
 		log,
@@ -94,6 +100,7 @@ it("servers on real disks and sockets elect again after their leader is gone", {
 		await Promise.all(left.map(({ stop }) => stop()));
 		await rm(dir, { recursive: true, force: true });
 	}
+
 	resumedMs.sort((a, b) => a - b);
 	process.stdout.write(`writes again after a leader was gone, ms: ${resumedMs.join(" ")}\n`);
 });

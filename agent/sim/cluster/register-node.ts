@@ -1,4 +1,4 @@
-import { type ClientWorld, Client, write } from "./clients.ts";
+import { Client, type ClientWorld, write } from "./clients.ts";
 
 /** Registers the node that the lock clients' sessions belong to. Retries until it succeeds. */
 export async function registerNode(world: ClientWorld): Promise<void> {

@@ -1,5 +1,5 @@
-import { pickRaftWorkloads } from "./seed-workloads.ts";
 import { type RunResult, runCluster } from "./run.ts";
+import { pickRaftWorkloads } from "./seed-workloads.ts";
 
 /**
  * Runs the cluster simulation for a seed. All multi-seed tests and commands use this function, so that a given seed

@@ -1,13 +1,13 @@
-import { restoreConfiguration } from "./raft-configuration.ts";
-import { Client, KeyHistories, runKeyClient, readKey } from "./clients.ts";
+import { Client, KeyHistories, readKey, runKeyClient } from "./clients.ts";
 import { Cluster } from "./cluster.ts";
+import { checkStoresEqual } from "./compare-stores.ts";
 import { replaceDisk } from "./disk-faults.ts";
 import { clearFaults, injectFaults } from "./fault-injection.ts";
-import type { WorkloadFactory } from "./workloads.ts";
-import { checkStoresEqual } from "./compare-stores.ts";
 import { isLinearizable } from "./linearizability.ts";
 import { LockHistory, runLockClient } from "./lock-clients.ts";
+import { restoreConfiguration } from "./raft-configuration.ts";
 import { registerNode } from "./register-node.ts";
+import type { WorkloadFactory } from "./workloads.ts";
 import type { Sabotage } from "./world.ts";
 
 const keys = ["k1", "k2", "k3"] as const;
@@ -109,7 +109,8 @@ export async function runCluster(options: {
 		isChecked = true;
 	})();
 
-	for (let waitedMs = 0; waitedMs < settlingMs && !isChecked && !isBroken(); waitedMs += stepMs) await world.run(stepMs);
+	for (let waitedMs = 0; waitedMs < settlingMs && !isChecked && !isBroken(); waitedMs += stepMs)
+		await world.run(stepMs);
 	if (!isChecked && !isBroken())
 		world.invariants.broken(
 			`liveness: the servers did not converge within ${settlingMs} ms of the last fault: ${describeServers(world)}`,

@@ -1,9 +1,9 @@
 import { accessWorkload } from "./access.ts";
 import { cachedResponsesWorkload } from "./cached-responses.ts";
 import type { Cluster } from "./cluster.ts";
-import type { WorkloadFactory } from "./workloads.ts";
 import { memberChangesWorkload } from "./member-changes.ts";
 import { transfersWorkload } from "./transfers.ts";
+import type { WorkloadFactory } from "./workloads.ts";
 
 /** Workloads that work with any log engine. Most of them make a run about 50% slower, so each seed uses at most one. */
 const workloads: readonly WorkloadFactory[] = [

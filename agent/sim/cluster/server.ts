@@ -6,8 +6,8 @@ import { type Peer, RaftLog, type RaftLogOptions, type ReplicatedLog, type State
 import { StateStore } from "../../state/index.ts";
 import { Machine } from "../machine.ts";
 import type { Endpoints } from "./clients.ts";
-import { openEndpoints } from "./workloads.ts";
 import { simulatedTransport } from "./network.ts";
+import { openEndpoints } from "./workloads.ts";
 import { clockErrorMax, type NetworkNode, timings, type World } from "./world.ts";
 
 /** Error codes that a server reports when it finds damaged files at startup. */

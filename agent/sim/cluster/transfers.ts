@@ -1,6 +1,6 @@
 import { withoutPause } from "../../../lib/async/steps.ts";
 import type { StateStore, TxnOperation } from "../../state/index.ts";
-import { type ClientWorld, Client, write } from "./clients.ts";
+import { Client, type ClientWorld, write } from "./clients.ts";
 import type { Workload } from "./workloads.ts";
 
 const dir = "transfers/";
@@ -63,7 +63,10 @@ async function transfer(client: Client): Promise<void> {
 
 	const { value: records } = await client.ask((endpoints) => endpoints.kv.list(dir, reads));
 	const adjust = (key: string, change: number, usesWrongIndex: boolean) => {
-		const { value, modifyIndex } = records.find((record) => record.key === key) ?? { value: encodeAmount(0), modifyIndex: 0 };
+		const { value, modifyIndex } = records.find((record) => record.key === key) ?? {
+			value: encodeAmount(0),
+			modifyIndex: 0,
+		};
 		return casOperation(key, decodeAmount(value) + change, usesWrongIndex ? unreachableIndex : modifyIndex);
 	};
 	const operations =

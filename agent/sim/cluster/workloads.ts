@@ -5,7 +5,7 @@ import type { ReplicatedLog } from "../../raft/index.ts";
 import { createServerEndpoints } from "../../runtime/server-endpoints.ts";
 import type { AclSettings } from "../../security/authorization/acl/family.ts";
 import type { StateStore } from "../../state/index.ts";
-import type { TargetServer, ClientWorld, Endpoints } from "./clients.ts";
+import type { ClientWorld, Endpoints, TargetServer } from "./clients.ts";
 import type { World } from "./world.ts";
 
 /** The components of a running server. They are recreated at every boot. */

@@ -3,8 +3,8 @@ import type { Clock, Disk, Random } from "../../../lib/env/index.ts";
 import { between, FakeClock, fakeRandom } from "../../../lib/env/testing/index.ts";
 import type { Peer, RaftTransport, Rules, Timings } from "../../raft/index.ts";
 import { type NetworkFaults, SimulatedWeather } from "../weather.ts";
-import type { Workload } from "./workloads.ts";
 import { Invariants } from "./invariants.ts";
+import type { Workload } from "./workloads.ts";
 
 /** Bugs that a test can plant in the code, to check that the simulation finds them. */
 export interface Sabotage {

@@ -1,11 +1,11 @@
 import type { EtcdClient } from "../../etcd/index.ts";
-import { Client, KeyHistories, runKeyClient, readKey } from "../cluster/clients.ts";
-import type { WorkloadFactory } from "../cluster/workloads.ts";
+import { Client, KeyHistories, readKey, runKeyClient } from "../cluster/clients.ts";
 import { checkStoresEqual } from "../cluster/compare-stores.ts";
 import { isLinearizable } from "../cluster/linearizability.ts";
 import { LockHistory, runLockClient } from "../cluster/lock-clients.ts";
 import { registerNode } from "../cluster/register-node.ts";
 import type { RunResult } from "../cluster/run.ts";
+import type { WorkloadFactory } from "../cluster/workloads.ts";
 import { clearFaults, injectFaults } from "./fault-injection.ts";
 import { EtcdWorld } from "./world.ts";
 

@@ -14,6 +14,7 @@ it("servers with their log in etcd lose nothing, apply nothing twice and agree",
 	const sums = { elections: 0, acknowledgedWrites: 0, lockGrants: 0, entries: 0 };
 	const begin = process.cpuUsage();
 	const seeds = only === undefined ? Array.from({ length: seedCount }, (_, at) => at + 1) : [Number(only)];
+
 	for (const seed of seeds) {
 		// Yield, so that the worker can report its progress to the test runner.
 		await new Promise((resolve) => setImmediate(resolve));
@@ -28,10 +29,12 @@ it("servers with their log in etcd lose nothing, apply nothing twice and agree",
 		for (const name of ["elections", "acknowledgedWrites", "lockGrants", "entries"] as const)
 			sums[name] += result[name];
 	}
+
 	const { user, system } = process.cpuUsage(begin);
 	process.stdout.write(
 		`${seeds.length} clusters on etcd: ${JSON.stringify(sums)}, ${Math.round((user + system) / 1e6)} s of processor time\n`,
 	);
+
 	// Check that enough happened: a simulation without events would find no bugs.
 	expect(sums.elections).toBeGreaterThan(5 * seeds.length);
 	expect(sums.acknowledgedWrites).toBeGreaterThan(50 * seeds.length);

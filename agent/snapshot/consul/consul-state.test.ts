@@ -24,12 +24,15 @@ async function restored(name: string) {
 	};
 	const restoring = server.endpoints.snapshot.restore(piece(), write);
 	let isOver = false;
+
 	const over = () => {
 		isOver = true;
 	};
+
 	restoring.then(over, over);
 	while (!isOver) await server.clock.advanceAsync(1);
 	await restoring;
+
 	return server;
 }
 
@@ -45,6 +48,7 @@ describe("a snapshot of Consul", () => {
 		};
 		const all = requests.find(({ path }) => path === "/v1/kv/?recurse");
 		const { value, index } = await endpoints.kv.list("", read);
+
 		expect(value.map(shownKey)).toEqual(all?.body.map((key) => ({ Session: undefined, ...key })));
 		expect(index).toBeGreaterThanOrEqual(all?.index ?? Number.POSITIVE_INFINITY);
 		expect((await endpoints.session.list(read)).value.map(({ name, ttl }) => [name, ttl]).sort()).toEqual([

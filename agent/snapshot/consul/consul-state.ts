@@ -9,16 +9,16 @@ import {
 	authMethodMsgpack,
 	autopilotMsgpack,
 	bindingRuleMsgpack,
-	toCoordinateRecords,
 	coordinatesMsgpack,
 	keyMsgpack,
-	toKvRecord,
 	policyMsgpack,
 	queryMsgpack,
 	roleMsgpack,
 	sessionMsgpack,
-	toSessionRecord,
+	toCoordinateRecords,
+	toKvRecord,
 	tokenMsgpack,
+	toSessionRecord,
 	withoutHash,
 } from "../../structs/index.ts";
 import { catalogRecords } from "./catalog-records.ts";
@@ -119,7 +119,8 @@ export function* convertConsulState(
 		}
 	}
 
-	for (const [recordType, count] of counts) skipped.set(recordTypeName(recordType), (skipped.get(recordTypeName(recordType)) ?? 0) + count);
+	for (const [recordType, count] of counts)
+		skipped.set(recordTypeName(recordType), (skipped.get(recordTypeName(recordType)) ?? 0) + count);
 
 	for (const record of indexes.records()) {
 		add(record);

@@ -144,12 +144,14 @@ describe("tokens", () => {
 		] as const) {
 			tables.tokens.set(1, token(id, { expiresMs }), 0);
 		}
+
 		tables.tokens.set(1, token("e"), 0);
 		const expired = (nowMs: number, countMax = 10) =>
 			tables.tokens.expired(nowMs, countMax).map((each) => each.accessorId);
 		expect(expired(899)).toEqual([]);
 		expect(expired(3_000)).toEqual(["b", "d", "a"]);
 		expect(expired(99_000, 2)).toEqual(["b", "d"]);
+
 		tables.tokens.delete(2, "b");
 		tables.tokens.set(3, token("d", { expiresMs: 50_000 }), 1);
 		expect(expired(20_000)).toEqual(["a", "c"]);
@@ -169,12 +171,14 @@ describe("a token's permissions", () => {
 			token("a", { policies: ["p1", "gone"], roles: ["r1", "r2", "gone"], nodeIdentities: [node] }),
 			0,
 		);
+
 		const resolved = () => {
 			const found = tables.tokens.get("a").value;
 			if (found === undefined) throw new Error("no token");
 			const { policies, ...identities } = tables.resolve(found);
 			return { policies: policies.map(({ id }) => id), ...identities };
 		};
+
 		const identities = { serviceIdentities: [service], nodeIdentities: [node], templatedPolicies: [] };
 		expect(resolved()).toEqual({ policies: ["p1", "p2", "p3"], ...identities });
 		tables.policies.delete(4, "p2");
@@ -220,6 +224,7 @@ describe("transactions and snapshots", () => {
 		tables.tokens.delete(2, "a");
 		tables.bootstrap(2, token("b"), 0);
 		journal.rollback();
+
 		expect(tables.policies.named("old").value?.id).toBe("p");
 		expect(tables.policies.named("new").value).toBeUndefined();
 		expect(tables.tokens.withSecret("secret of a").value?.accessorId).toBe("a");
@@ -235,10 +240,12 @@ describe("transactions and snapshots", () => {
 		tables.bootstrap(3, token("a", { roles: ["r"], expiresMs: 5 }), 0);
 		tables.authMethods.set(4, authMethod("ci"));
 		tables.bindingRules.set(5, bindingRule("b", "ci"));
+
 		const { tables: restored } = newTables();
 		for (const record of tables.snapshot()) restored.load(record);
 		for (const table of ["policies", "roles", "tokens", "authMethods", "bindingRules"] as const)
 			expect(restored[table].list()).toEqual(tables[table].list());
+
 		const found = restored.tokens.withSecret("secret of a").value;
 		expect(found === undefined ? [] : restored.resolve(found).policies.map(({ name }) => name)).toEqual(["web"]);
 		expect(restored.tokens.expired(5, 1)).toHaveLength(1);
@@ -285,6 +292,7 @@ it("tokens are found by secret and expiry after any changes", () => {
 				const { tables, journal } = newTables();
 				let model = new Map<string, { readonly secretId: string; readonly expiresMs: number | undefined }>();
 				let index = 0;
+
 				for (const { changes, succeeds } of steps) {
 					const before = new Map(model);
 					journal.begin();

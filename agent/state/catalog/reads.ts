@@ -17,7 +17,7 @@ import type {
 import { markIndexAsShared, type WatchSet } from "../watch-set.ts";
 import type { Watches } from "../watches.ts";
 import { changedServices } from "./changed-services.ts";
-import { type InstanceTables, buildInstance, LongInstanceLists } from "./long-instance-lists.ts";
+import { buildInstance, type InstanceTables, LongInstanceLists } from "./long-instance-lists.ts";
 import { NodeList } from "./node-list.ts";
 import { ServiceLists } from "./service-lists.ts";
 import { ServiceTags } from "./service-tags.ts";
@@ -149,7 +149,8 @@ export class CatalogReads {
 			else if (isPauseDue()) yield;
 		}
 
-		const getInstances = (name: string) => (longResults.get(name) ?? this.#readInstancesInOneStep(name, undefined)).value;
+		const getInstances = (name: string) =>
+			(longResults.get(name) ?? this.#readInstancesInOneStep(name, undefined)).value;
 		yield* this.#prepare(changed, (name) => getInstances(name).length);
 
 		// A very large service may change faster than it can be read. The result then has the index from the start of the
@@ -263,7 +264,9 @@ export class CatalogReads {
 	): Steps<QueryResult<readonly CheckRecord[]>> {
 		const { cacheKey, index, hasStatus, isFiltered } = this.#buildChecksQuery(status, watchSet, meta);
 		const isFailing = status !== "any" && status.toLowerCase() !== "passing";
-		const fitsInOneStep = isFailing ? this.#tables.failingCount <= failingInOneStepMax : this.#tables.checks.size <= checksPerStep;
+		const fitsInOneStep = isFailing
+			? this.#tables.failingCount <= failingInOneStepMax
+			: this.#tables.checks.size <= checksPerStep;
 
 		if (fitsInOneStep || this.#cachedAt(cacheKey, index) !== undefined) {
 			return this.#cachedList(cacheKey, index, () => {

@@ -28,6 +28,7 @@ it("lists every service as it is after any changes", () => {
 					store.register(at + 1, registration(each.node, { service, checks }));
 				} else if (each.id === undefined) store.deregister(at + 1, { node: each.node });
 				else store.deregister(at + 1, { node: each.node, serviceId: each.id });
+
 				if (at % readEvery > 0) return;
 				const instances = ["web", "api", "db"].flatMap(
 					(service) => withoutPause(store.serviceInstances(service)).value,
@@ -35,9 +36,11 @@ it("lists every service as it is after any changes", () => {
 				const names = [...new Set(instances.map(({ service }) => service.service))].sort(compareUtf8);
 				const tagsOf = (name: string) =>
 					instances.flatMap(({ service }) => (service.service === name ? (service.tags ?? []) : []));
+
 				expect(withoutPause(store.services()).value).toEqual(
 					names.map((service) => [service, [...new Set(tagsOf(service))]]),
 				);
+
 				const expected = withoutPause(store.services()).value.map(([service]) =>
 					withoutPause(store.serviceInstances(service)).value.filter((one) => one.service.service === service),
 				);

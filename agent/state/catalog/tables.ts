@@ -175,7 +175,9 @@ export class CatalogTables {
 	instancesAt(address: string): ServiceRecord[] {
 		const withOwnAddress = address === "" ? [] : this.#instancesByAddress.prefixed(compositeKey(address));
 		const nodes = [...this.#nodes.values()].filter((node) => node.address === address);
-		const withNodeAddress = nodes.flatMap(({ node }) => this.servicesOfNode(node).filter((service) => service.address === ""));
+		const withNodeAddress = nodes.flatMap(({ node }) =>
+			this.servicesOfNode(node).filter((service) => service.address === ""),
+		);
 		if (withNodeAddress.length === 0) return withOwnAddress;
 
 		return [...withOwnAddress, ...withNodeAddress]

@@ -248,7 +248,8 @@ function addRevision(
 	readonly previous: KvRevision | undefined;
 	readonly forgotten: readonly KvRevision[];
 } {
-	const needsPreviousState = stored.length === 0 && keepCount > 1 && before !== undefined && before.modifyIndex < revision.index;
+	const needsPreviousState =
+		stored.length === 0 && keepCount > 1 && before !== undefined && before.modifyIndex < revision.index;
 	const previous = needsPreviousState ? previousState(before, revision.index) : undefined;
 
 	const end = stored.at(-1)?.index === revision.index ? stored.length - 1 : stored.length;
@@ -264,7 +265,12 @@ function addRevision(
  * Returns a slice of a list followed by one more revision. It copies by hand, because `push` would reserve room for 16
  * more items, and `concat` takes several times as long.
  */
-function sliceAndAppend(stored: readonly KvRevision[], start: number, end: number, last: KvRevision): readonly KvRevision[] {
+function sliceAndAppend(
+	stored: readonly KvRevision[],
+	start: number,
+	end: number,
+	last: KvRevision,
+): readonly KvRevision[] {
 	const list = new Array<KvRevision>(end - start + 1);
 	for (let at = start; at < end; at++) list[at - start] = stored[at] as KvRevision;
 	list[end - start] = last;

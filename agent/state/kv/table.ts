@@ -406,7 +406,10 @@ export class KvTable {
 
 	#indexesOfPrefix(prefix: string): PrefixIndexes {
 		return {
-			deleted: this.#pendingDelete?.hasBelow(prefix) === true ? this.#pendingDelete.index : this.#tombstones.newestBelow(prefix),
+			deleted:
+				this.#pendingDelete?.hasBelow(prefix) === true
+					? this.#pendingDelete.index
+					: this.#tombstones.newestBelow(prefix),
 			floor: this.#tombstones.floor,
 			table: this.tableIndex(),
 		};

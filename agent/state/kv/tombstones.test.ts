@@ -27,10 +27,12 @@ it("does not change any result's index while old tombstones make room for many n
 	const tombstones = new Tombstones();
 	for (let at = 0; at < tombstonesMax - 10; at++) tombstones.add(`old/${at}/`, 1 + (at >> 1));
 	tombstones.makeRoom(50, 100_000);
+
 	const { floor } = tombstones;
 	const read = () => [0, 39, 40, 41, 42, 1_000].map((at) => tombstones.newestBelow(`old/${at}/`));
 	const before = read();
 	expect([floor, ...before]).toEqual([20, 0, 0, 21, 21, 22, 501]);
+
 	for (let at = 0; at < 50; at += 5) {
 		tombstones.addMany(
 			[0, 1, 2, 3, 4].map((number) => `new/${at + number}`),
@@ -38,6 +40,7 @@ it("does not change any result's index while old tombstones make room for many n
 		);
 		expect([tombstones.floor, ...read()]).toEqual([floor, ...before]);
 	}
+
 	expect([...tombstones.snapshot().tombstones]).toHaveLength(tombstonesMax);
 });
 

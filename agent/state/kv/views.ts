@@ -111,12 +111,17 @@ export class KvViews {
 	}
 
 	/** Builds the result by patching the previous one with the latest changes, if possible. */
-	#patchPrevious(query: PrefixQuery<KvRecord>, records: OrderedMap<KvRecord>): QueryResult<readonly KvRecord[]> | undefined {
+	#patchPrevious(
+		query: PrefixQuery<KvRecord>,
+		records: OrderedMap<KvRecord>,
+	): QueryResult<readonly KvRecord[]> | undefined {
 		const { name, prefix, cache } = query;
 		if (cache.get(name) !== undefined || this.#inFlight.has(name)) return undefined;
 
 		const prefixKey = byteOrderKey(prefix);
-		const refreshed = this.#listCache.refresh(name, (sortKey) => (sortKey.startsWith(prefixKey) ? records.get(sortKey) : undefined));
+		const refreshed = this.#listCache.refresh(name, (sortKey) =>
+			sortKey.startsWith(prefixKey) ? records.get(sortKey) : undefined,
+		);
 		if (refreshed === undefined || refreshed.list.length === 0) return undefined;
 
 		const { list: found, indexBefore, changed } = refreshed;

@@ -157,7 +157,9 @@ export class Model {
 		const accepted = applyChange();
 
 		this.endSessions(index, (session) => !this.isSessionValid(session));
-		this.coordinates = this.coordinates.filter(({ node }) => this.nodes.some((row) => equalsIgnoreCase(row.node, node)));
+		this.coordinates = this.coordinates.filter(({ node }) =>
+			this.nodes.some((row) => equalsIgnoreCase(row.node, node)),
+		);
 		for (const name of names) if (!this.services.some((row) => row.service === name)) this.extinction = index;
 		if (JSON.stringify(keys) !== JSON.stringify(this.keys)) this.kvIndex = index;
 
@@ -237,27 +239,38 @@ export class Model {
 		given: Pick<CheckRow, "checkId" | "serviceId" | "serviceName" | "serviceTags" | "status">,
 	): boolean {
 		const { serviceId } = given;
-		const service = this.services.find((row) => equalsIgnoreCase(row.node, node) && equalsIgnoreCase(row.id, serviceId));
+		const service = this.services.find(
+			(row) => equalsIgnoreCase(row.node, node) && equalsIgnoreCase(row.id, serviceId),
+		);
 		if (serviceId !== "" && service === undefined) return false;
 
 		const { checkId, status, serviceName, serviceTags } = given;
 		const serviceFields =
-			service === undefined ? { serviceName, serviceTags } : { serviceName: service.service, serviceTags: service.tags };
+			service === undefined
+				? { serviceName, serviceTags }
+				: { serviceName: service.service, serviceTags: service.tags };
 		this.putCheck({ node, checkId, serviceId, ...serviceFields, status, modifyIndex: this.now }, false);
 		return true;
 	}
 
 	private isSessionValid({ node, checks }: SessionRow): boolean {
 		const status = (checkId: string) =>
-			this.checks.find((row) => equalsIgnoreCase(row.node, node) && equalsIgnoreCase(row.checkId, checkId))?.status ?? "critical";
-		return this.nodes.some((row) => equalsIgnoreCase(row.node, node)) && checks.every((checkId) => status(checkId) !== "critical");
+			this.checks.find((row) => equalsIgnoreCase(row.node, node) && equalsIgnoreCase(row.checkId, checkId))?.status ??
+			"critical";
+		return (
+			this.nodes.some((row) => equalsIgnoreCase(row.node, node)) &&
+			checks.every((checkId) => status(checkId) !== "critical")
+		);
 	}
 
 	private setQuery(index: number, { id, name, session, template }: Command & { do: "query" }): boolean {
 		const isIndexed = (row: QueryRow) => row.name !== "" || row.template !== "";
 		const row = { id, name, session, template, modifyIndex: index };
 		if (session !== "" && !this.sessions.some((other) => other.id === session)) return false;
-		if (isIndexed(row) && this.queries.some((other) => other.id !== id && isIndexed(other) && equalsIgnoreCase(other.name, name)))
+		if (
+			isIndexed(row) &&
+			this.queries.some((other) => other.id !== id && isIndexed(other) && equalsIgnoreCase(other.name, name))
+		)
 			return false;
 		this.queries = [...this.queries.filter((other) => other.id !== id), row];
 		return true;
@@ -317,7 +330,8 @@ export class Model {
 		const target = { node: to, modifyIndex: this.now };
 		for (const row of this.services.filter(({ node }) => equalsIgnoreCase(node, from)))
 			this.putService({ ...row, ...target }, true);
-		for (const row of this.checks.filter(({ node }) => equalsIgnoreCase(node, from))) this.putCheck({ ...row, ...target }, true);
+		for (const row of this.checks.filter(({ node }) => equalsIgnoreCase(node, from)))
+			this.putCheck({ ...row, ...target }, true);
 
 		const isOnOtherNode = ({ node }: { node: string }) => !equalsIgnoreCase(node, from);
 		this.nodes = this.nodes.filter(isOnOtherNode);
@@ -332,19 +346,25 @@ export class Model {
 	}
 
 	private putService(row: ServiceRow, force: boolean): void {
-		const previous = this.services.find((other) => equalsIgnoreCase(other.node, row.node) && equalsIgnoreCase(other.id, row.id));
+		const previous = this.services.find(
+			(other) => equalsIgnoreCase(other.node, row.node) && equalsIgnoreCase(other.id, row.id),
+		);
 		if (previous !== undefined && !force && isUnchanged(previous, row)) return;
 		this.services = [...this.services.filter((other) => other !== previous), row];
 
 		if (previous === undefined || previous.service === row.service) return;
 		const moved = { serviceId: row.id, serviceName: row.service, serviceTags: row.tags, modifyIndex: this.now };
 		this.checks = this.checks.map((check) =>
-			equalsIgnoreCase(check.node, row.node) && equalsIgnoreCase(check.serviceId, row.id) ? { ...check, ...moved } : check,
+			equalsIgnoreCase(check.node, row.node) && equalsIgnoreCase(check.serviceId, row.id)
+				? { ...check, ...moved }
+				: check,
 		);
 	}
 
 	private putCheck(row: CheckRow, force: boolean): void {
-		const previous = this.checks.find((other) => equalsIgnoreCase(other.node, row.node) && equalsIgnoreCase(other.checkId, row.checkId));
+		const previous = this.checks.find(
+			(other) => equalsIgnoreCase(other.node, row.node) && equalsIgnoreCase(other.checkId, row.checkId),
+		);
 		if (previous !== undefined && !force && isUnchanged(previous, row)) return;
 		this.checks = [...this.checks.filter((other) => other !== previous), row];
 	}
@@ -441,7 +461,10 @@ export class Model {
 				checks: [
 					...this.checksBy((row) => equalsIgnoreCase(row.node, service.node) && row.serviceId === ""),
 					...this.checksBy(
-						(row) => equalsIgnoreCase(row.node, service.node) && row.serviceId !== "" && equalsIgnoreCase(row.serviceId, service.id),
+						(row) =>
+							equalsIgnoreCase(row.node, service.node) &&
+							row.serviceId !== "" &&
+							equalsIgnoreCase(row.serviceId, service.id),
 					),
 				],
 			}));
@@ -451,7 +474,10 @@ export class Model {
 	checksOf(name: string): CheckRow[] {
 		const isInstance = (row: CheckRow) =>
 			this.services.some(
-				(each) => equalsIgnoreCase(each.service, name) && equalsIgnoreCase(each.node, row.node) && equalsIgnoreCase(each.id, row.serviceId),
+				(each) =>
+					equalsIgnoreCase(each.service, name) &&
+					equalsIgnoreCase(each.node, row.node) &&
+					equalsIgnoreCase(each.id, row.serviceId),
 			);
 		return this.checksBy((row) => (row.serviceId === "" ? equalsIgnoreCase(row.serviceName, name) : isInstance(row)));
 	}

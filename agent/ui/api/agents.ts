@@ -1,7 +1,7 @@
 import type { HealthCheck, ServiceEntry } from "../../../lib/api/index.ts";
 import { currentPage } from "../router.ts";
 import { settings } from "../settings.ts";
-import { fetchJson, describeError, sendWrite } from "./request.ts";
+import { describeError, fetchJson, sendWrite } from "./request.ts";
 
 // Actions on any node. The server forwards them to the node's agent, or changes the catalog if the node has no agent.
 

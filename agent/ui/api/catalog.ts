@@ -82,7 +82,8 @@ export function useServiceSearchTexts(isNeeded: boolean): ReadonlyMap<string, st
 			if (!isNeeded) return undefined;
 
 			const texts = new Map<string, string>();
-			for (const { Node, Services } of (await fetchJson<readonly NodeSummary[]>("v1/internal/ui/nodes", signal)).value) {
+			for (const { Node, Services } of (await fetchJson<readonly NodeSummary[]>("v1/internal/ui/nodes", signal))
+				.value) {
 				for (const { Service, Meta } of Services) {
 					const terms = [Node, ...Object.entries(Meta ?? {}).map((pair) => pair.join("="))];
 					texts.set(Service, `${texts.get(Service) ?? ""}\n${terms.join("\n").toLowerCase()}`);

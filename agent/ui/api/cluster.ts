@@ -1,6 +1,6 @@
 import type { AgentMember, AutopilotState, Keyring } from "../../../lib/api/index.ts";
 import type { Page } from "./live.ts";
-import { fetchJson, describeError, StatusError, sendWrite } from "./request.ts";
+import { describeError, fetchJson, StatusError, sendWrite } from "./request.ts";
 
 export type Server = AutopilotState["Servers"][string];
 
@@ -58,7 +58,10 @@ export async function measureReachability(): Promise<ReadonlyMap<string, number 
 /** Reads the gossip keys of this datacenter. Returns undefined if gossip is not encrypted. */
 export async function readKeyring(): Promise<Keyring | undefined> {
 	try {
-		const { value } = await fetchJson<readonly Keyring[]>("v1/operator/keyring?local-only=true", AbortSignal.timeout(30_000));
+		const { value } = await fetchJson<readonly Keyring[]>(
+			"v1/operator/keyring?local-only=true",
+			AbortSignal.timeout(30_000),
+		);
 		return value.find(({ WAN: isWan }) => !isWan);
 	} catch (error) {
 		if (error instanceof StatusError && error.message.includes("encryption not enabled")) return undefined;

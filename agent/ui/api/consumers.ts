@@ -1,7 +1,7 @@
 import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import type { Consumer } from "../../../lib/api/index.ts";
-import { toFailure, isVisible, type Live, pause, notLoaded } from "./live.ts";
+import { isVisible, type Live, notLoaded, pause, toFailure } from "./live.ts";
 import { fetchJson, type JsonResponse } from "./request.ts";
 
 /** Something that clients can depend on. `prefix` selects all keys that begin with it. */

@@ -146,7 +146,11 @@ export interface BulkOptions {
 }
 
 /** Copies or moves a key, or a folder if `from` ends with a slash. */
-export function copyKeys(from: string, to: string, options: BulkOptions & { readonly move: boolean }): Promise<KvChanges> {
+export function copyKeys(
+	from: string,
+	to: string,
+	options: BulkOptions & { readonly move: boolean },
+): Promise<KvChanges> {
 	return sendBulkChange(keyPath("disco/kv-copy", from, { to, ...options, ...auditParameters("") }));
 }
 

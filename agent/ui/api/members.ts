@@ -30,5 +30,7 @@ export function isServer(member: AgentMember | undefined): boolean {
 export function describeVersion(member: AgentMember | undefined): string {
 	const [apiVersion, discoVersion, name] = member?.Tags["build"]?.split(":") ?? [];
 	if (apiVersion === undefined) return "";
-	return [discoVersion, name].includes("disco") ? `disco ${name === undefined ? "0.1.0" : discoVersion}` : `Consul ${apiVersion}`;
+	return [discoVersion, name].includes("disco")
+		? `disco ${name === undefined ? "0.1.0" : discoVersion}`
+		: `Consul ${apiVersion}`;
 }

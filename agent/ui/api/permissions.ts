@@ -54,7 +54,8 @@ function cacheKey({ Resource: resource, Access: access, Segment: name = "" }: Pe
 async function checkPending(): Promise<void> {
 	const all = pending;
 	pending = [];
-	for (let start = 0; start < all.length; start += batchSizeMax) await checkBatch(all.slice(start, start + batchSizeMax));
+	for (let start = 0; start < all.length; start += batchSizeMax)
+		await checkBatch(all.slice(start, start + batchSizeMax));
 }
 
 async function checkBatch(permissions: readonly Permission[]): Promise<void> {

@@ -1,6 +1,6 @@
 import type { SessionLocks } from "../../../lib/api/index.ts";
-import { sendWrite } from "../api/request.ts";
 import { refusalFor } from "../api/permissions.ts";
+import { sendWrite } from "../api/request.ts";
 import { confirmAction } from "./action.tsx";
 import { Button } from "./button.tsx";
 import { notify } from "./notices.tsx";

@@ -1,4 +1,4 @@
-import { clearFilter, currentFilter, type FilteredRow, applyFilter, NoMatches } from "./filter.tsx";
+import { applyFilter, clearFilter, currentFilter, type FilteredRow, NoMatches } from "./filter.tsx";
 import { useHeldOrder } from "./held-order.ts";
 import { Table, type TableProps } from "./table.tsx";
 

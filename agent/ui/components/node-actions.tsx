@@ -1,7 +1,7 @@
 import { type BriefNodeSummary, type NodeSummary, nodeMaintenanceId } from "../../../lib/api/index.ts";
-import { agentStatus, runForEach, type Instance, setMaintenance, removeNode } from "../api/agents.ts";
-import { describeError } from "../api/request.ts";
+import { agentStatus, type Instance, removeNode, runForEach, setMaintenance } from "../api/agents.ts";
 import { refusalFor } from "../api/permissions.ts";
+import { describeError } from "../api/request.ts";
 import { settings } from "../settings.ts";
 import { serversService } from "../situation.ts";
 import { pluralize } from "../words.ts";
@@ -131,8 +131,8 @@ function askToRemove(node: Node, agent: "failed" | "none"): void {
 		effect: (
 			<>
 				<p>
-					Removes {name} with {pluralize(services.length, "service")}, {pluralize(checks.length, "check")} and all its sessions,
-					which releases their locks.
+					Removes {name} with {pluralize(services.length, "service")}, {pluralize(checks.length, "check")} and all its
+					sessions, which releases their locks.
 				</p>
 				<p>{explanation}</p>
 			</>

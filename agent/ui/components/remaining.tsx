@@ -1,4 +1,4 @@
-import { runForEach, type Instance, readInstances } from "../api/agents.ts";
+import { type Instance, readInstances, runForEach } from "../api/agents.ts";
 import { useRead } from "../api/live.ts";
 import { describeError } from "../api/request.ts";
 import { pluralize } from "../words.ts";

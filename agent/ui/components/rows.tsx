@@ -1,7 +1,7 @@
 import { useSignal } from "@preact/signals";
 import { Fragment, type JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
-import { planRows, findVisibleRange, fullRenderMax } from "./visible-rows.ts";
+import { findVisibleRange, fullRenderMax, planRows } from "./visible-rows.ts";
 
 /** The distance above and below the viewport within which rows are rendered in advance. */
 const marginPx = 600;
@@ -46,7 +46,11 @@ export function Rows<Row>({ rows, keyOf, isOpen = () => false, children }: RowsP
 			const { blocks, rowHeight } = measureBlocks(body.current);
 			const visibleRange = findVisibleRange(blocks, -marginPx, innerHeight + marginPx);
 			if (rowHeight > 0) height.value = rowHeight;
-			if (visibleRange === undefined || (visibleRange.first === range.peek().first && visibleRange.end === range.peek().end)) return;
+			if (
+				visibleRange === undefined ||
+				(visibleRange.first === range.peek().first && visibleRange.end === range.peek().end)
+			)
+				return;
 			range.value = visibleRange;
 		};
 

@@ -1,9 +1,17 @@
 import type { ComponentChildren } from "preact";
 import { nodeMaintenanceId, serviceMaintenancePrefix } from "../../../lib/api/index.ts";
 import { shortInstanceName } from "../../../lib/catalog/instance-name.ts";
-import { agentStatus, deregister, drain, runForEach, type Instance, setMaintenance, readInstances } from "../api/agents.ts";
-import { describeError } from "../api/request.ts";
+import {
+	agentStatus,
+	deregister,
+	drain,
+	type Instance,
+	readInstances,
+	runForEach,
+	setMaintenance,
+} from "../api/agents.ts";
 import { refusalFor } from "../api/permissions.ts";
+import { describeError } from "../api/request.ts";
 import { confirmAction } from "./action.tsx";
 import { Button } from "./button.tsx";
 import { notify } from "./notices.tsx";
@@ -149,7 +157,12 @@ export function InstanceActions({
 			) : (
 				agent !== "failed" && (
 					<>
-						<Button isSmall refusal={refusal} label={`Maintenance for ${name}`} onClick={() => askForInstanceMaintenance(instance)}>
+						<Button
+							isSmall
+							refusal={refusal}
+							label={`Maintenance for ${name}`}
+							onClick={() => askForInstanceMaintenance(instance)}
+						>
 							Maintenance…
 						</Button>
 						<Button isSmall refusal={refusal} label={`Drain ${name}`} onClick={() => askToDrain(instance)}>

@@ -4,7 +4,7 @@ import type { Timeline, TimelineEntry } from "../../../lib/api/index.ts";
 import { interruption } from "../api/live.ts";
 import { chosenRange, ranges, readTimeline } from "../api/timeline.ts";
 import type { State } from "../health.ts";
-import { buildCells, type Range, type Span, buildSpans } from "../spans.ts";
+import { buildCells, buildSpans, type Range, type Span } from "../spans.ts";
 import { type Check, worstReason } from "./checks.tsx";
 import { Segments } from "./choices.tsx";
 import { Reason, stateWords } from "./state.tsx";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { planRows, findVisibleRange } from "./visible-rows.ts";
+import { findVisibleRange, planRows } from "./visible-rows.ts";
 
 it("draws the rows in the range, kept rows, and gaps for all others", () => {
 	const parts = planRows(1_000, { first: 10, end: 12 }, (at) => at === 500);

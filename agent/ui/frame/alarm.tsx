@@ -1,7 +1,7 @@
 import { liveServers, lostServers } from "../api/situation.ts";
 import { StateIcon } from "../components/state.tsx";
 import { formatAge } from "../components/time.tsx";
-import { linkTo, currentPage } from "../router.ts";
+import { currentPage, linkTo } from "../router.ts";
 import { listNames } from "../words.ts";
 
 /** A banner above every page that names the lost servers. The Overview shows them in its status card instead. */

@@ -1,7 +1,7 @@
 import { signal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import { fetchJson } from "../api/request.ts";
-import { linkTo, navigate, currentPage } from "../router.ts";
+import { currentPage, linkTo, navigate } from "../router.ts";
 
 const knownDatacenters = signal<readonly string[]>([]);
 
@@ -11,7 +11,9 @@ export function Datacenter() {
 
 	const read = async () => {
 		try {
-			knownDatacenters.value = (await fetchJson<readonly string[]>("v1/catalog/datacenters", AbortSignal.timeout(10_000))).value;
+			knownDatacenters.value = (
+				await fetchJson<readonly string[]>("v1/catalog/datacenters", AbortSignal.timeout(10_000))
+			).value;
 		} catch {
 			// Keep showing the datacenter from the URL. The list is read again when the menu is used.
 		}

@@ -6,7 +6,7 @@ import { isAnonymous, logOut } from "../api/token.ts";
 import { Icon } from "../components/icon.tsx";
 import { Menu } from "../components/menu.tsx";
 import { StateIcon } from "../components/state.tsx";
-import { linkTo, currentPage } from "../router.ts";
+import { currentPage, linkTo } from "../router.ts";
 import { type Section, sections } from "../sections.ts";
 import { settings } from "../settings.ts";
 import { countInState } from "../situation.ts";

@@ -15,7 +15,7 @@ import { Loaded, Section, Title } from "../components/page.tsx";
 import { type Column, Name, Table } from "../components/table.tsx";
 import { formatTime, Time } from "../components/time.tsx";
 import { UsedBy } from "../components/used-by.tsx";
-import { linkTo, getParameter } from "../router.ts";
+import { getParameter, linkTo } from "../router.ts";
 import { linkToKey } from "./keys/link.ts";
 
 /** If there are at most this many locks, their rows start expanded. */
@@ -177,8 +177,8 @@ function askToRelease(name: string, session: SessionLocks): void {
 		title: `Release ${name}`,
 		effect: (
 			<p>
-				Takes the lock away from {sessionTitle(session)} on {node}. Others can acquire it immediately. The current holder may
-				keep running without noticing.
+				Takes the lock away from {sessionTitle(session)} on {node}. Others can acquire it immediately. The current
+				holder may keep running without noticing.
 			</p>
 		),
 		verb: "Release",

@@ -108,14 +108,17 @@ describe("FairQueue", () => {
 			connections(20, "slow", 20),
 			connections(1, "modest"),
 		];
+
 		for (const each of [...greedy, ...slow, ...modest]) queue.enter(each);
 		const startMs = loop.atMs;
 		while (modest[0]?.ran === 0) loop.turn();
 		expect(loop.atMs - startMs).toBeLessThan(30);
+
 		const used = () => [greedy, slow].map((all) => all.reduce((sum, { ran, costMs }) => sum + ran * costMs, 0));
 		while (loop.atMs - startMs < 500) loop.turn();
 		const [ofGreedy = 0, ofSlow = 0] = used();
 		expect(Math.abs(ofGreedy - ofSlow)).toBeLessThan(60);
+
 		while (queue.length > 0) loop.turn();
 	});
 
@@ -145,6 +148,7 @@ describe("FairQueue", () => {
 		for (const each of other) each.onEnd = () => queue.enter(each);
 		fillTurn(queue);
 		for (const each of other) queue.enter(each);
+
 		for (let burst = 0; burst < 3; burst++) {
 			const all = connections(1_000, "a");
 			for (const each of all) queue.enter(each);
@@ -153,6 +157,7 @@ describe("FairQueue", () => {
 			const endMs = loop.atMs + 3_000;
 			while (loop.atMs < endMs) loop.turn();
 		}
+
 		for (const each of other) each.onEnd = () => {};
 		while (queue.length > 0) loop.turn();
 	});
@@ -176,12 +181,14 @@ describe("FairQueue", () => {
 		const greedy = connections(3_000, "greedy");
 		const vital = connections(10, "greedy");
 		for (const each of vital) each.isVital = true;
+
 		const modest = connections(3, "modest");
 		keepSending(queue, [...greedy, ...vital, ...modest], 10_000);
 		const refused = (all: readonly Connection[]) => all.reduce((sum, each) => sum + each.refused, 0);
 		expect(refused(greedy)).toBeGreaterThan(0);
 		expect(refused([...vital, ...modest])).toBe(0);
 		expect(Math.min(...modest.map(({ ran }) => ran))).toBeGreaterThan(500);
+
 		// Everything returns to normal as soon as the load ends.
 		const later = new Connection("greedy");
 		queue.enter(later);

@@ -6,8 +6,8 @@ import { type CommandIo, commandGroup, requireArguments, simpleCommand } from ".
 import { serverFlags, withClient } from "../../input/client-flags.ts";
 import { readDataArgument } from "../../input/data-argument.ts";
 import { readSecretArgument } from "../../input/secret-argument.ts";
-import { requireOption, aclNotFoundError } from "./find.ts";
-import { fieldLines, indented, metaFields, printAclObject, aclOutputFlags } from "./print.ts";
+import { aclNotFoundError, requireOption } from "./find.ts";
+import { aclOutputFlags, fieldLines, indented, metaFields, printAclObject } from "./print.ts";
 
 const configBytesMax = 1024 * 1024;
 
@@ -66,7 +66,9 @@ const read = simpleCommand({
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const name = requireOption(values.name, "-name");
-		return printAclObject(await withClient(values, io, (client) => readAuthMethod(client, name)), values, io, { text: formatMethod });
+		return printAclObject(await withClient(values, io, (client) => readAuthMethod(client, name)), values, io, {
+			text: formatMethod,
+		});
 	},
 });
 
@@ -136,7 +138,8 @@ async function readMethodFields(values: ContentValues, io: CommandIo): Promise<A
 		Description: values.description,
 		MaxTokenTTL: values["max-token-ttl"] === undefined ? undefined : formatDuration(values["max-token-ttl"]),
 		TokenLocality: values["token-locality"],
-		Config: values.config === undefined ? await kubernetesConfig(values, io) : await readConfigOption(values.config, io),
+		Config:
+			values.config === undefined ? await kubernetesConfig(values, io) : await readConfigOption(values.config, io),
 	};
 	return Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
 }

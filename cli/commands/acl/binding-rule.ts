@@ -2,9 +2,9 @@ import type { AclBindingRule, AclBindingRuleRequest, Client } from "../../../cli
 import { DiscoError } from "../../../lib/errors.ts";
 import { commandGroup, requireArguments, simpleCommand } from "../../command.ts";
 import { serverFlags, withClient } from "../../input/client-flags.ts";
-import { resolveBindingRuleId, requireOption, aclNotFoundError } from "./find.ts";
+import { aclNotFoundError, requireOption, resolveBindingRuleId } from "./find.ts";
 import { templateVariables } from "./grants-options.ts";
-import { fieldLines, indented, metaFields, printAclObject, aclOutputFlags } from "./print.ts";
+import { aclOutputFlags, fieldLines, indented, metaFields, printAclObject } from "./print.ts";
 
 const bindTypes = ["service", "node", "role", "policy", "templated-policy"] as const;
 
@@ -44,7 +44,9 @@ const create = simpleCommand({
 		const AuthMethod = requireOption(values.method, "-method");
 		requireOption(values["bind-name"], "-bind-name");
 		const rule = { AuthMethod, BindType: "service", ...parseRuleFields(values) } as const;
-		return printAclObject(await withClient(values, io, ({ acl }) => acl.createBindingRule(rule)), values, io, { text: formatRule });
+		return printAclObject(await withClient(values, io, ({ acl }) => acl.createBindingRule(rule)), values, io, {
+			text: formatRule,
+		});
 	},
 });
 
@@ -55,7 +57,9 @@ const read = simpleCommand({
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const id = requireOption(values.id, "-id");
-		return printAclObject(await withClient(values, io, (client) => readBindingRule(client, id)), values, io, { text: formatRule });
+		return printAclObject(await withClient(values, io, (client) => readBindingRule(client, id)), values, io, {
+			text: formatRule,
+		});
 	},
 });
 

@@ -46,7 +46,11 @@ If all management tokens are lost, run it with -reset on the leader's machine, a
  * Tries to bootstrap. If the cluster is already bootstrapped, writes the index from the error to the leader's reset
  * file and tries again.
  */
-async function bootstrapWithReset(client: Client, dir: string | undefined, create: () => Promise<AclToken>): Promise<AclToken> {
+async function bootstrapWithReset(
+	client: Client,
+	dir: string | undefined,
+	create: () => Promise<AclToken>,
+): Promise<AclToken> {
 	const tokenOrIndex = await create().then(
 		(token) => token,
 		(error: unknown) => {

@@ -36,6 +36,7 @@ async function explain(line: string, stdin = "", env: Readonly<Record<string, st
 		.split(" ")
 		.flatMap((word) => (word.startsWith("+") ? ["-rules", join(dir, word.slice(1))] : [word]));
 	const output = { stdout: "", stderr: "" };
+
 	const exitCode = await runCommandLine(["acl", "explain", ...args], {
 		stdout: (text) => {
 			output.stdout += text.toString().replaceAll(`${dir}/`, "");
@@ -47,6 +48,7 @@ async function explain(line: string, stdin = "", env: Readonly<Record<string, st
 		// Nothing listens at this address.
 		env: { CONSUL_HTTP_ADDR: "127.0.0.1:1", ...env },
 	});
+
 	return { exitCode, ...output };
 }
 
@@ -209,8 +211,10 @@ describe("disco acl explain with an agent", () => {
 				response.writeHead(reply === undefined ? 404 : 200).end(JSON.stringify(reply));
 			});
 		});
+
 		await new Promise<void>((resolve) => void server.listen(0, "127.0.0.1", resolve));
 		const { port } = server.address() as AddressInfo;
+
 		try {
 			return { ...(await explain(line, "", { CONSUL_HTTP_ADDR: `127.0.0.1:${port}` })), bodies };
 		} finally {

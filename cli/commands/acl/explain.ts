@@ -96,7 +96,11 @@ function parseRequest(words: readonly string[]): Pick<AclExplainRequest, "Method
  * Asks the agent to explain the request. Consul's agents can only report whether the caller's own token has certain
  * permissions.
  */
-async function fetchExplanation(client: Client, request: AclExplainRequest, needs: readonly NamedNeed[]): Promise<AclExplanation> {
+async function fetchExplanation(
+	client: Client,
+	request: AclExplainRequest,
+	needs: readonly NamedNeed[],
+): Promise<AclExplanation> {
 	const permissions = needs.map(({ permissionName, name }) => ({ Permission: permissionName, Name: name }));
 	try {
 		return await client.acl.explain({ ...request, ...(needs.length === 0 ? {} : { Permissions: permissions }) });

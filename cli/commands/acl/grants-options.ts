@@ -53,7 +53,9 @@ export async function resolveGrants(client: Client, values: GrantsValues): Promi
 	const grants = {
 		Policies: [
 			...(values["policy-name"] ?? []).map((name): AclLink => ({ Name: name })),
-			...(await Promise.all((values["policy-id"] ?? []).map(async (id) => ({ ID: await resolvePolicyId(client, id) })))),
+			...(await Promise.all(
+				(values["policy-id"] ?? []).map(async (id) => ({ ID: await resolvePolicyId(client, id) })),
+			)),
 		],
 		ServiceIdentities: (values["service-identity"] ?? []).map(parseServiceIdentity),
 		NodeIdentities: (values["node-identity"] ?? []).map(parseNodeIdentity),

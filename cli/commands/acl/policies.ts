@@ -65,7 +65,10 @@ async function readPolicies(given: readonly string[], io: CommandIo): Promise<Po
  * Returns the text of a `-rules` option. Besides a file name, it accepts `@FILE` and inline rules, as
  * `acl policy create` does. Inline rules are recognized by a brace or an equals sign.
  */
-async function readRulesOption(given: string, io: CommandIo): Promise<{ readonly place: string; readonly text: string }> {
+async function readRulesOption(
+	given: string,
+	io: CommandIo,
+): Promise<{ readonly place: string; readonly text: string }> {
 	if (given === "-") {
 		const place = "standard input";
 		return { place, text: decodeText(await io.stdin(rulesBytesMax), place) };

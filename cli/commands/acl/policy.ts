@@ -4,8 +4,8 @@ import { decodeText } from "../../../lib/text/index.ts";
 import { type CommandIo, commandGroup, isCompatible, requireArguments, simpleCommand } from "../../command.ts";
 import { serverFlags, withClient } from "../../input/client-flags.ts";
 import { readDataArgument } from "../../input/data-argument.ts";
-import { readOrFail, resolvePolicyId, requireOption } from "./find.ts";
-import { fieldLines, indented, metaFields, printAclObject, aclOutputFlags } from "./print.ts";
+import { readOrFail, requireOption, resolvePolicyId } from "./find.ts";
+import { aclOutputFlags, fieldLines, indented, metaFields, printAclObject } from "./print.ts";
 
 const rulesBytesMax = 1024 * 1024;
 
@@ -51,7 +51,12 @@ const read = simpleCommand({
 	flags: { ...selectFlags, ...aclOutputFlags },
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
-		return printAclObject(await withClient(values, io, (client) => readSelectedPolicy(client, values)), values, io, policyForm);
+		return printAclObject(
+			await withClient(values, io, (client) => readSelectedPolicy(client, values)),
+			values,
+			io,
+			policyForm,
+		);
 	},
 });
 
@@ -88,7 +93,10 @@ const remove = simpleCommand({
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const id = await withClient(values, io, async (client) => {
-			const fullId = values.id === undefined ? (await readSelectedPolicy(client, values)).ID : await resolvePolicyId(client, values.id);
+			const fullId =
+				values.id === undefined
+					? (await readSelectedPolicy(client, values)).ID
+					: await resolvePolicyId(client, values.id);
 			await client.acl.deletePolicy(fullId);
 			return fullId;
 		});

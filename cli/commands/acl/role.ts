@@ -2,11 +2,11 @@ import type { AclGrants, AclRole, Client } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { commandGroup, requireArguments, simpleCommand } from "../../command.ts";
 import { serverFlags, withClient } from "../../input/client-flags.ts";
-import { requireOption, resolveRoleId, aclNotFoundError } from "./find.ts";
-import { grantsFlags, resolveGrants, requireGrants } from "./grants-options.ts";
+import { aclNotFoundError, requireOption, resolveRoleId } from "./find.ts";
+import { grantsFlags, requireGrants, resolveGrants } from "./grants-options.ts";
 import { grantsText } from "./grants-text.ts";
 import { mergeGrants } from "./merge-grants.ts";
-import { fieldLines, indented, metaFields, printAclObject, aclOutputFlags } from "./print.ts";
+import { aclOutputFlags, fieldLines, indented, metaFields, printAclObject } from "./print.ts";
 
 const descriptionFlag = { kind: "string", usage: "Description", placeholder: "text" } as const;
 
@@ -84,7 +84,8 @@ const remove = simpleCommand({
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const id = await withClient(values, io, async (client) => {
-			const fullId = values.id === undefined ? (await readSelectedRole(client, values)).ID : await resolveRoleId(client, values.id);
+			const fullId =
+				values.id === undefined ? (await readSelectedRole(client, values)).ID : await resolveRoleId(client, values.id);
 			await client.acl.deleteRole(fullId);
 			return fullId;
 		});

@@ -37,7 +37,9 @@ them before you create them.`,
 		});
 
 		// Skip tokens that have been deleted in the meantime.
-		const suggestions = uses.filter(({ AccessorID: id }) => tokens.has(id)).map((seen) => buildSuggestion(seen, tokens));
+		const suggestions = uses
+			.filter(({ AccessorID: id }) => tokens.has(id))
+			.map((seen) => buildSuggestion(seen, tokens));
 		if (json) io.stdout(jsonText(suggestions));
 		else if (suggestions.length > 0) io.stdout(suggestions.map(suggestionText).join("\n"));
 		else io.stderr("No token needs another rule, as far as agents have observed\n");
@@ -52,7 +54,10 @@ interface Suggestion {
 	readonly Rules: string;
 }
 
-function buildSuggestion({ AccessorID, Address, Uses }: AclTokenUses, tokens: ReadonlyMap<string, AclToken>): Suggestion {
+function buildSuggestion(
+	{ AccessorID, Address, Uses }: AclTokenUses,
+	tokens: ReadonlyMap<string, AclToken>,
+): Suggestion {
 	const uses = Uses.map(({ Permission, Names, HasMore }) => ({
 		permission: Permission,
 		names: Names,

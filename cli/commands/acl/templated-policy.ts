@@ -2,10 +2,10 @@ import type { AclTemplatedPolicy } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { commandGroup, requireArguments, simpleCommand } from "../../command.ts";
 import { withClient } from "../../input/client-flags.ts";
-import { requireOption, aclNotFoundError } from "./find.ts";
+import { aclNotFoundError, requireOption } from "./find.ts";
 import { templateVariables } from "./grants-options.ts";
 import { policyForm } from "./policy.ts";
-import { fieldLines, printAclObject, aclOutputFlags } from "./print.ts";
+import { aclOutputFlags, fieldLines, printAclObject } from "./print.ts";
 import { readTemplatedPolicies } from "./templated-policy-file.ts";
 
 const nameFlag = { name: { kind: "string", usage: "Name of the templated policy", placeholder: "name" } } as const;

@@ -4,11 +4,11 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { commandGroup, isCompatible, requireArguments, simpleCommand } from "../../command.ts";
 import { serverFlags, withClient } from "../../input/client-flags.ts";
 import { readSecretArgument } from "../../input/secret-argument.ts";
-import { resolveAccessorId, readOrFail, requireOption } from "./find.ts";
+import { readOrFail, requireOption, resolveAccessorId } from "./find.ts";
 import { requireGrants } from "./grants-options.ts";
-import { updateGrants, type GrantKind } from "./merge-grants.ts";
-import { printAclObject, aclOutputFlags } from "./print.ts";
-import { appendedGrants, appendFlags, tokenGrantsFlags, resolveTokenGrants } from "./token-grants.ts";
+import { type GrantKind, updateGrants } from "./merge-grants.ts";
+import { aclOutputFlags, printAclObject } from "./print.ts";
+import { appendedGrants, appendFlags, resolveTokenGrants, tokenGrantsFlags } from "./token-grants.ts";
 import { expandedTokenForm, tokenForm, tokensForm } from "./token-text.ts";
 
 const descriptionFlag = { kind: "string", usage: "Description", placeholder: "text" } as const;

@@ -23,6 +23,7 @@ function writeLines(compat: boolean): void {
 	const clock = new FakeClock(Date.now());
 	const settings = { path: join(dir, "agent.log"), sizeBytesMax: 8, ageMsMax: 1000, filesMax: 1 };
 	const log = openLogFile(settings, { ...parts(clock), compat });
+
 	for (const [line, laterMs] of [
 		["first\n", 1],
 		["second\n", 1],
@@ -32,6 +33,7 @@ function writeLines(compat: boolean): void {
 		clock.advance(laterMs);
 		log.write(line);
 	}
+
 	log.close();
 	log.write("closed\n");
 }

@@ -15,8 +15,8 @@ import { nodeClock, nodeRandom } from "../../../lib/node/index.ts";
 import { firstServer, requireNewServer } from "./first-server.ts";
 import {
 	type PreviousCluster,
-	readPreviousCluster,
 	readBackup,
+	readPreviousCluster,
 	requireFreeName,
 	requireLostServers,
 } from "./previous-cluster.ts";

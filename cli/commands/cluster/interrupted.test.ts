@@ -49,12 +49,14 @@ async function startAdmitting() {
 	const certificate = signCertificate(ca, { publicKey: keys.publicKey, subject, ...validity });
 	const options = { cert: certificate + ca.certificate, key: keys.privateKey, ALPNProtocols: [joinProtocol] };
 	const admitted = new Map<string, string>();
+
 	server = createServer(options, (socket) => {
 		socket.on("error", () => undefined);
 		socket.on("data", (line) => {
 			const { node, nodeId, publicKey } = JSON.parse(line.toString());
 			const isKnown = (admitted.get(node) ?? publicKey) === publicKey;
 			admitted.set(node, publicKey);
+
 			const own = signCertificate(ca, { publicKey, subject: { commonName: nodeId }, ...validity });
 			const admission = {
 				kind: "client",
@@ -67,9 +69,11 @@ async function startAdmitting() {
 				servers: [],
 				tokens: { agent: "a", dns: "d" },
 			};
+
 			socket.end(JSON.stringify(isKnown ? { error: "", admission } : { error: "the join token was used already" }));
 		});
 	});
+
 	await new Promise<void>((resolve) => server.listen(0, host, resolve));
 	joinToken = encodeJoinToken({
 		kind: "client",
@@ -101,7 +105,11 @@ afterAll(() => {
  * Runs a command with `-prepare`, interrupts it at each step in turn, and then runs it again. `check` verifies the
  * result.
  */
-async function interruptAtEachStep(command: Command, words: readonly string[], check: (place: Place) => Promise<void> | void) {
+async function interruptAtEachStep(
+	command: Command,
+	words: readonly string[],
+	check: (place: Place) => Promise<void> | void,
+) {
 	for (let steps = 1; ; steps++) {
 		const name = `${words[0]?.replaceAll(/\W/g, "").slice(0, 8)}-${steps}`;
 		const dataDir = joinPath(dir, name);
@@ -149,8 +157,10 @@ it("continues an interrupted restore, and never runs with a part of the data", a
 	await endpoints.kv.write({ operation: "set", key: "a", flags: 0n, value: Buffer.from("1") }, write);
 	const pieces: Uint8Array[] = [];
 	for await (const piece of (await endpoints.snapshot.save(read)).archive) pieces.push(piece);
+
 	const backup = joinPath(dir, "backup.snap");
 	writeFileSync(backup, Buffer.concat(pieces));
+
 	const steps = await interruptAtEachStep(init, [`-restore=${backup}`], async ({ dataDir }) => {
 		const identity = readIdentity(dataDir);
 		expect(identity?.founding).toEqual({ managementToken: expect.any(String) });
@@ -158,5 +168,6 @@ it("continues an interrupted restore, and never runs with a part of the data", a
 		const servers = await storedServers({ ...options, onRepaired: (text) => silentLogger.error(text) });
 		expect(servers).toMatchObject([{ id: identity?.nodeId, address: `${host}:8300`, voter: true }]);
 	});
+
 	expect(steps).toBeGreaterThan(10);
 });

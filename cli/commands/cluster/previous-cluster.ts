@@ -1,15 +1,20 @@
 import { createReadStream } from "node:fs";
 import { readFile } from "node:fs/promises";
-import { reachableServers, type SnapshotContent, savedServers, readSnapshotContent } from "../../../agent/runtime/index.ts";
+import {
+	reachableServers,
+	readSnapshotContent,
+	type SnapshotContent,
+	savedServers,
+} from "../../../agent/runtime/index.ts";
 import {
 	caId,
-	toCaKey,
 	type Identity,
 	ownSigner,
 	parseIdentity,
 	type Signer,
-	unlockSealKey,
 	signerAccess,
+	toCaKey,
+	unlockSealKey,
 	unsealRoutesKey,
 } from "../../../agent/security/identity/index.ts";
 import { DiscoError, errorCode } from "../../../lib/errors.ts";

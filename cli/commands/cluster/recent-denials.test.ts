@@ -24,11 +24,13 @@ it("names what happens without a rule now, by whom, and nothing that has ended",
 		{ AccessorID: "2", Uses: [use("node:read", { n1: 0 })] },
 		{ AccessorID: "3", Uses: [use("node:read", { n1: 361 })] },
 	];
+
 	expect(describeRecentDenials(uses, tokens)).toEqual([
 		'Anonymous Token from 10.0.0.1: key:write on "b", "a", "c" and 1 more, 5 s ago',
 		"Anonymous Token from 10.0.0.1: operator:read, 7 s ago",
 		'token 2: node:read on "n1", 0 s ago',
 	]);
+
 	const many = Array.from({ length: 12 }, (_, at) => ({ AccessorID: `${at}`, Uses: [use("node:read", { n1: 0 })] }));
 	expect(describeRecentDenials(many, []).slice(9)).toEqual(['token 9: node:read on "n1", 0 s ago', "and 2 more"]);
 });

@@ -41,6 +41,7 @@ async function runReplacement({
 		catalog: { datacenters: async () => ["dc1", "dc2"] },
 	};
 	const ended = replaceGossipKey(client as unknown as Client).catch((error: unknown) => error);
+
 	await vi.runAllTimersAsync();
 	return { result: await ended, keys: [...keys], exposed: sent.filter((key) => !key.startsWith("reference")) };
 }

@@ -38,7 +38,9 @@ export async function replaceGossipKey(client: Client, { byGossip = false } = {}
 	await waitForAllAgents(operator, key, "PrimaryKeys");
 
 	const rings = await withRetries(() => operator.keyrings());
-	const old = new Set(rings.flatMap(({ Keys: keys }) => Object.keys(keys ?? {})).filter((each) => !isSameKey(each, key)));
+	const old = new Set(
+		rings.flatMap(({ Keys: keys }) => Object.keys(keys ?? {})).filter((each) => !isSameKey(each, key)),
+	);
 	for (const each of old) await withRetries(() => operator.removeKey(each));
 
 	return reason === undefined ? undefined : `The new gossip key was sent by gossip, because ${reason}.`;
@@ -91,7 +93,11 @@ async function withRetries<Result>(request: () => Promise<Result>): Promise<Resu
 	}
 }
 
-async function waitForAllAgents(operator: Client["operator"], key: string, field: "Keys" | "PrimaryKeys"): Promise<void> {
+async function waitForAllAgents(
+	operator: Client["operator"],
+	key: string,
+	field: "Keys" | "PrimaryKeys",
+): Promise<void> {
 	for (let attempt = 0; ; attempt++) {
 		const rings = await withRetries(() => operator.keyrings());
 		const countAgents = (ring: (typeof rings)[number]) =>

@@ -89,7 +89,8 @@ async function beginSecuring(
 	io: CommandIo,
 ): Promise<ClusterStageReport> {
 	const { "ca-file": caFile, "ca-key-file": keyFile } = given;
-	const readPem = async (path: string) => (await readDataArgument(`@${path}`, io, { maxBytes: pemBytesMax })).toString();
+	const readPem = async (path: string) =>
+		(await readDataArgument(`@${path}`, io, { maxBytes: pemBytesMax })).toString();
 	if (keyFile !== undefined && caFile === undefined)
 		throw new DiscoError("ARGUMENT_INVALID", "-ca-file is missing; -ca-key-file is the key of that CA");
 

@@ -14,10 +14,15 @@ const readOptions = { timeoutMs: 500, consistency: "stale" } as const;
 export function completeFor(commands: Readonly<Record<string, CommandEntry>>): Command {
 	const complete = async ([mode, ...rest]: readonly string[], io: CommandIo) => {
 		if (mode === "-names") return findCompletions(rest.slice(1), commands, agentNames(io));
-		if (mode !== "-bash") return findCompletions(mode === "--" ? rest : [mode ?? "", ...rest], commands, async () => []);
+		if (mode !== "-bash")
+			return findCompletions(mode === "--" ? rest : [mode ?? "", ...rest], commands, async () => []);
 
 		const { DISCO_LINE: line = "", DISCO_WORD: word = "" } = io.env;
-		return bashReplacements(await findCompletions(splitLine(line).words.slice(1), commands, agentNames(io)), line, word);
+		return bashReplacements(
+			await findCompletions(splitLine(line).words.slice(1), commands, agentNames(io)),
+			line,
+			word,
+		);
 	};
 
 	return {
@@ -39,7 +44,9 @@ function agentNames(io: CommandIo): LookUp {
 			if (kind === "key") return (await kv.keys(begun, { ...readOptions, separator: "/" })).value;
 			if (kind === "service") return Object.keys((await catalog.services(readOptions)).value);
 			// This agent does not know the IDs of another node.
-			return options["node"] === undefined ? Object.keys(await agent.services({ timeoutMs: readOptions.timeoutMs })) : [];
+			return options["node"] === undefined
+				? Object.keys(await agent.services({ timeoutMs: readOptions.timeoutMs }))
+				: [];
 		}).catch(fallbackOnFailure([]));
 	};
 }

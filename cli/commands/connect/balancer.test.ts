@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import type { ServiceEntry } from "../../../lib/api/index.ts";
-import { createBalancer, type Target, selectTargets } from "./balancer.ts";
+import { createBalancer, selectTargets, type Target } from "./balancer.ts";
 
 const entry = (id: string, statuses: readonly string[], weights = { Passing: 1, Warning: 1 }, address = "10.0.0.1") =>
 	({
@@ -59,9 +59,11 @@ test("what failed comes last for a while, what was tried never", () => {
 	balancer.update([target("a"), target("b")]);
 	balancer.failed("a");
 	balancer.opened("b");
+
 	expect(balancer.choose(new Set())?.id).toBe("b");
 	expect(balancer.choose(new Set(["b"]))?.id).toBe("a");
 	expect(balancer.choose(new Set(["a", "b"]))).toBeUndefined();
+
 	nowMs = 5_000;
 	expect(balancer.choose(new Set())?.id).toBe("a");
 	balancer.update([]);

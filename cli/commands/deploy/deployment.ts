@@ -3,7 +3,7 @@ import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { uninterrupted } from "./context.ts";
 import { describeContainers, describeOutages, describeRollback, reportService, summarizeTargets } from "./describe.ts";
 import { BadVersion, Halt } from "./errors.ts";
-import { type Report, type ServiceReport, formatSeconds } from "./output.ts";
+import { formatSeconds, type Report, type ServiceReport } from "./output.ts";
 import { isAmong, isRunning } from "./plan/container.ts";
 import { isTask } from "./plan/plan.ts";
 import { awaitDockerHealth } from "./steps/docker-health.ts";

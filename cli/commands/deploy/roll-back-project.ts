@@ -124,7 +124,10 @@ export async function listReleases({ project, hosts, journal, output }: Session)
 	const current = await releases.readPresent();
 
 	for (const release of releases.list) {
-		const marks = [release.Author ? `by ${release.Author}` : "found running", !differsFromRelease(current, release) && "current"];
+		const marks = [
+			release.Author ? `by ${release.Author}` : "found running",
+			!differsFromRelease(current, release) && "current",
+		];
 		output.line(`${release.Time}   ${marks.filter(Boolean).join(", ")}`);
 		for (const [key, { Name, Id }] of Object.entries(release.Images))
 			output.line(`  ${key}: ${Name} (${Id.replace("sha256:", "").slice(0, 12)})`);

@@ -76,7 +76,9 @@ export function parseDevOptions(
 /** Returns the program to run. Distributions install HAProxy in directories that are only on root's PATH. */
 function findHaproxy(path: string): string {
 	const containsHaproxy = (dir: string) => existsSync(join(dir, "haproxy"));
-	const dir = path.split(delimiter).some(containsHaproxy) ? undefined : ["/usr/local/sbin", "/usr/sbin", "/sbin"].find(containsHaproxy);
+	const dir = path.split(delimiter).some(containsHaproxy)
+		? undefined
+		: ["/usr/local/sbin", "/usr/sbin", "/sbin"].find(containsHaproxy);
 	return dir === undefined ? "haproxy" : join(dir, "haproxy");
 }
 

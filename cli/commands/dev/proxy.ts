@@ -1,4 +1,3 @@
-import { parseLogEvent } from "../../../lib/tools/log-events.ts";
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -6,6 +5,7 @@ import { Backoff } from "../../../lib/async/backoff.ts";
 import { keepRunning } from "../../../lib/async/restart-loop.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
+import { parseLogEvent } from "../../../lib/tools/log-events.ts";
 import { type Child, startChild } from "./child.ts";
 import type { Guard } from "./guard.ts";
 import type { Journal } from "./journal.ts";

@@ -135,7 +135,13 @@ async function requireFreePort({ address, proxyPort }: DevOptions): Promise<void
 	await once(server, "close");
 }
 
-function formatWelcome(options: DevOptions, proxy: DevProxy, instances: Instances, journal: Journal, tookMs: number): string {
+function formatWelcome(
+	options: DevOptions,
+	proxy: DevProxy,
+	instances: Instances,
+	journal: Journal,
+	tookMs: number,
+): string {
 	const host = hostInUrl(options.address);
 	const [first] = instances.status();
 	const dig = `dig @${options.address} -p ${options.dnsPort}`;

@@ -34,25 +34,28 @@ export async function readServerClocks(
 	const others = members.filter(
 		({ Name, Tags, Status }) => Tags["role"] === "consul" && Status === 1 && Name !== self.Member.Name,
 	);
-	const found = await mapConcurrently(others.slice(0, serversMax), async ({ Name, Addr }): Promise<ClockFact | undefined> => {
-		const client = createClient({
-			address: `http://${Addr.includes(":") ? `[${Addr}]` : Addr}:${port}`,
-			connectTimeoutMs: responseMsMax,
-			timeoutMs: responseMsMax,
-			idleConnectionMs: 0,
-		});
+	const found = await mapConcurrently(
+		others.slice(0, serversMax),
+		async ({ Name, Addr }): Promise<ClockFact | undefined> => {
+			const client = createClient({
+				address: `http://${Addr.includes(":") ? `[${Addr}]` : Addr}:${port}`,
+				connectTimeoutMs: responseMsMax,
+				timeoutMs: responseMsMax,
+				idleConnectionMs: 0,
+			});
 
-		try {
-			const sentAtMs = nowMs();
-			const { headers } = await client.request({ path: "/v1/status/leader" });
-			const aheadMs = clockAhead(headers.date, sentAtMs, nowMs());
-			return aheadMs === undefined ? undefined : { name: Name, aheadMs };
-		} catch {
-			return undefined;
-		} finally {
-			client.close();
-		}
-	});
+			try {
+				const sentAtMs = nowMs();
+				const { headers } = await client.request({ path: "/v1/status/leader" });
+				const aheadMs = clockAhead(headers.date, sentAtMs, nowMs());
+				return aheadMs === undefined ? undefined : { name: Name, aheadMs };
+			} catch {
+				return undefined;
+			} finally {
+				client.close();
+			}
+		},
+	);
 
 	return found.filter((each) => each !== undefined);
 }

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { type AgentSelf, type Client, HttpStatusError, isHttpStatus } from "../../../client/index.ts";
 import type { AgentMember, AgentService, Verdict } from "../../../lib/api/index.ts";
-import { isOnEtcd, tlsServers, selfFacts, toStrings } from "../../../lib/api/verdict/agent-facts.ts";
+import { isOnEtcd, selfFacts, tlsServers, toStrings } from "../../../lib/api/verdict/agent-facts.ts";
 import type { Facts, NodeFact, NoFacts } from "../../../lib/api/verdict/facts.ts";
 import { ownAddresses } from "../../../lib/api/verdict/machine/addresses.ts";
 import {
@@ -16,11 +16,11 @@ import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
 import { describeFileError } from "../../output/file-reason.ts";
 import { fallbackOnFailure } from "../fallback-on-failure.ts";
-import { queryDns } from "./query-dns.ts";
 import { Gaps, readCatalog } from "./catalog.ts";
 import { clockAhead, readServerClocks } from "./clocks.ts";
-import { mapConcurrently } from "./map-concurrently.ts";
 import { isOpen } from "./is-open.ts";
+import { mapConcurrently } from "./map-concurrently.ts";
+import { queryDns } from "./query-dns.ts";
 import { gatherKeyrings, readLostServers, readServers } from "./servers.ts";
 import { findPortConflict } from "./taken-port.ts";
 

@@ -295,6 +295,7 @@ it("prints the verdict first, and one line for each service that is not healthy"
 			ChangedAt,
 		};
 	};
+
 	const Removed = new Date(nowMs - 240_000).toISOString();
 	const text = textOf({
 		...check({}),
@@ -312,6 +313,7 @@ it("prints the verdict first, and one line for each service that is not healthy"
 			summary("web", 2, 2, `HTTP GET http://h/health: 500 Internal Server Error Output: ${"long ".repeat(30)}`),
 		] as never,
 	});
+
 	expect(text).toMatch(/^CRITICAL {2}A server is lost, and 2 services are down.\n\nLOST {2}s3 {2}failed/);
 	expect(text).toContain(
 		"4 min ago, with 3 instances on it.\n      The cluster stops if another server fails. Start s3",

@@ -15,7 +15,9 @@ export async function readServers(
 ): Promise<readonly ServerFact[]> {
 	const options = { timeoutMs, ...(hasLeader ? {} : { stale: true }) };
 	const configuration = await client.operator.raftConfiguration(options);
-	const health = hasLeader ? await client.operator.autopilotHealth(options).catch(fallbackOnFailure(undefined)) : undefined;
+	const health = hasLeader
+		? await client.operator.autopilotHealth(options).catch(fallbackOnFailure(undefined))
+		: undefined;
 	return serverFacts(configuration.Servers, health?.Servers ?? [], members);
 }
 

@@ -8,8 +8,8 @@ import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
 import { describeFileError } from "../../output/file-reason.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
-import { isPrintedJson, parsePrinted } from "./printed.ts";
 import { previewValue } from "./preview.ts";
+import { isPrintedJson, parsePrinted } from "./printed.ts";
 
 const exitCodeDifferent = 1;
 
@@ -53,10 +53,15 @@ The exit code is 0 if they are equal and 1 if they differ. Lines begin with - (o
 			// When two prefixes are compared, strip them from the keys. A file contains full keys, so the other side then
 			// keeps its prefix too.
 			const usesFullKeys = from.startsWith("@") || to.startsWith("@");
-			const changes = difference(usesFullKeys ? left : withoutPrefix(left, from), usesFullKeys ? right : withoutPrefix(right, to));
+			const changes = difference(
+				usesFullKeys ? left : withoutPrefix(left, from),
+				usesFullKeys ? right : withoutPrefix(right, to),
+			);
 
 			if (values.quiet !== true) {
-				io.stdout(json ? jsonText(changes.map(changeJson)) : changes.map((change) => `${formatChange(change)}\n`).join(""));
+				io.stdout(
+					json ? jsonText(changes.map(changeJson)) : changes.map((change) => `${formatChange(change)}\n`).join(""),
+				);
 			}
 			return changes.length === 0 ? 0 : exitCodeDifferent;
 		});

@@ -66,7 +66,8 @@ function inheritValue(value: string | undefined): Expanded {
 function expandValue({ name, line, isLiteral, hasTail }: Assignment, rawValue: string, lookUp: Lookup): Expanded {
 	const invalidValue = (problem: string) =>
 		new DiscoError("ARGUMENT_INVALID", `line ${line}: the value of ${name} ${problem}`);
-	if (hasTail) throw invalidValue("continues after its closing quote; use a backslash to escape quotes inside the value");
+	if (hasTail)
+		throw invalidValue("continues after its closing quote; use a backslash to escape quotes inside the value");
 	if (isLiteral) return { value: rawValue };
 
 	// Braces show that a variable is intended, but `$word` and `$$` also occur in passwords and password hashes.

@@ -43,7 +43,8 @@ export const kvGet = simpleCommand({
 				if (json) io.stdout(jsonText(entries));
 				else
 					entries.forEach((pair, index) => {
-						if (values.detailed === true) printValue(io.stdout, `${index > 0 ? "\n" : ""}${formatDetails(pair)}`, printableValue(pair));
+						if (values.detailed === true)
+							printValue(io.stdout, `${index > 0 ? "\n" : ""}${formatDetails(pair)}`, printableValue(pair));
 						else printValue(io.stdout, `${pair.Key}:`, printableValue(pair));
 					});
 				return 0;

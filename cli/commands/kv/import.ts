@@ -50,7 +50,11 @@ With -format env, DATA is a file with NAME=value lines, or -. Quotes, comments a
 			for (const [index, { key, flags, value }] of entries.entries()) {
 				await client.kv.put(key, value, { flags }).catch((error: unknown) => {
 					progress.end();
-					throw importError(key, error, index === 0 ? "nothing was written" : `${index} of ${entries.length} keys were written`);
+					throw importError(
+						key,
+						error,
+						index === 0 ? "nothing was written" : `${index} of ${entries.length} keys were written`,
+					);
 				});
 				io.stdout(`Written: ${key}\n`);
 				progress.add(1);

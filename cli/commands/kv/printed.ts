@@ -97,7 +97,11 @@ const colonsMax = 32;
 function colonAfterKey(line: string, start: number, known: ReadonlySet<string>): number {
 	const first = line.indexOf(":", start);
 	let found = first;
-	for (let position = first, count = 0; position >= 0 && count < colonsMax; position = line.indexOf(":", position + 1), count++)
+	for (
+		let position = first, count = 0;
+		position >= 0 && count < colonsMax;
+		position = line.indexOf(":", position + 1), count++
+	)
 		if (known.has(line.slice(0, position))) found = position;
 	return found;
 }

@@ -14,7 +14,10 @@ const stoppedMsMax = 600_000;
 const unreachedMs = 15_000;
 
 /** Returns the servers whose RPC port accepts connections from here. */
-export async function findReachableServers({ portState }: Pick<Migration, "portState">, servers: readonly RaftServer[]) {
+export async function findReachableServers(
+	{ portState }: Pick<Migration, "portState">,
+	servers: readonly RaftServer[],
+) {
 	const states = await Promise.all(servers.map(({ Address }) => portState(parseHost(Address), parsePort(Address))));
 	return servers.filter((_, index) => states[index] === "open");
 }
@@ -47,7 +50,9 @@ export async function waitUntilStopped(migration: Migration, reached: readonly R
  * Returns the term of the newest entry in the old leader's log, and the index of the newest applied entry. A different
  * leader would have added an entry with a higher term.
  */
-export async function readLogEnd({ fromClient }: Migration): Promise<{ readonly term: string; readonly appliedIndex: string }> {
+export async function readLogEnd({
+	fromClient,
+}: Migration): Promise<{ readonly term: string; readonly appliedIndex: string }> {
 	const raft = (await fromClient.agent.self()).Stats?.["raft"] ?? {};
 	// disco has no `last_log_term`, but its term increases only if a quorum votes for another leader.
 	return { term: raft["last_log_term"] ?? raft["term"] ?? "", appliedIndex: raft["applied_index"] ?? "" };

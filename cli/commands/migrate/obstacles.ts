@@ -132,7 +132,10 @@ function* serverObstacles(from: Side, to: Side): Generator<Finding> {
  * Warns about old servers whose ports this machine cannot reach, because it then takes longer to detect that they have
  * stopped.
  */
-export function* unreachableServerWarnings(others: readonly RaftServer[], reached: readonly RaftServer[]): Generator<Finding> {
+export function* unreachableServerWarnings(
+	others: readonly RaftServer[],
+	reached: readonly RaftServer[],
+): Generator<Finding> {
 	const names = others.filter((server) => !reached.includes(server)).map(({ Node, Address }) => `${Node} (${Address})`);
 	if (names.length === 0) return;
 	const text = `this machine cannot connect to ${names.join(", ")}, so writes will be paused 15 s longer to make sure that these servers have stopped`;

@@ -59,6 +59,7 @@ async function tryMigration({
 		},
 	};
 	let hasFailed = false;
+
 	const restore = async (state: Buffer) => {
 		if (hasFailed) {
 			isPrepared = true;
@@ -67,12 +68,15 @@ async function tryMigration({
 		hasFailed = true;
 		throw new HttpStatusError(500, "this server lost the leadership", "restore");
 	};
+
 	/** Whether the new servers have the tokens of the old ones. */
 	let isPrepared = false;
 	let isMoved = false;
+
 	const requireToken = () => {
 		if (!isPrepared) throw new HttpStatusError(403, "ACL not found", "members");
 	};
+
 	const toClient = { snapshot: { restore }, agent: { members: async () => strangers } };
 	const movedClient = {
 		snapshot: {
@@ -92,11 +96,13 @@ async function tryMigration({
 			forceLeave: async (name: string) => done.push(`forget the leader ${name}`),
 		},
 	};
+
 	const clients = { fromClient, toClient, movedClient } as unknown as Record<"fromClient" | "toClient", Client> & {
 		readonly movedClient: Client;
 	};
 	let printed = "";
 	let probes = 0;
+
 	const error = await runMigration({
 		...clients,
 		from: side,
@@ -117,6 +123,7 @@ async function tryMigration({
 		() => undefined,
 		(thrown: unknown) => thrown,
 	);
+
 	return { done, printed, error };
 }
 

@@ -5,16 +5,16 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { runCommand } from "../../../lib/process/run-command.ts";
 import {
 	assertSameLeader,
+	findReachableServers,
 	leaderChangedError,
 	readLogEnd,
-	findReachableServers,
 	stopOrder,
 	waitUntilFrozen,
 	waitUntilStopped,
 } from "./freeze.ts";
 import type { Migration } from "./migration.ts";
 import { assertSeparate, forgetOldLeader, forgetOldServers, reportMissing } from "./pools.ts";
-import { parseHost, gossipAddress, productName, type Side } from "./side.ts";
+import { gossipAddress, parseHost, productName, type Side } from "./side.ts";
 
 const pollMs = 50;
 /** How long the user has to stop the servers. */
@@ -42,7 +42,8 @@ export async function runMigration(migration: Migration): Promise<void> {
 		await assertSameLeader(migration);
 		await prepare(migration);
 
-		if (others.length > 0) print(`If this command is interrupted before the new servers accept writes, ${rollbackAdvice}.\n`);
+		if (others.length > 0)
+			print(`If this command is interrupted before the new servers accept writes, ${rollbackAdvice}.\n`);
 		hasStopped = others.length > 0;
 		frozenMs = await freezeAndCopy(migration, others);
 		await joinAgents(migration);
@@ -58,7 +59,8 @@ export async function runMigration(migration: Migration): Promise<void> {
 		await forgetOldServers(migration);
 		const reached = await findReachableServers(migration, oldLeader);
 		await stopServers(migration, oldLeader);
-		if (migration.stopCommand === undefined) await waitUntil("the old leader to stop", migration, () => isStopped(migration));
+		if (migration.stopCommand === undefined)
+			await waitUntil("the old leader to stop", migration, () => isStopped(migration));
 
 		// The old leader holds on to writes that other agents have sent it until its port closes, so only then can all
 		// writers continue.
@@ -112,10 +114,15 @@ async function freezeAndCopy(migration: Migration, others: readonly RaftServer[]
 }
 
 /** Stops servers with the user's command, or asks the user to do it. */
-async function stopServers({ from, stopCommand, print, environment }: Migration, servers: readonly RaftServer[]): Promise<void> {
+async function stopServers(
+	{ from, stopCommand, print, environment }: Migration,
+	servers: readonly RaftServer[],
+): Promise<void> {
 	if (servers.length === 0) return;
 	if (stopCommand === undefined) {
-		print(`Now stop ${productName(from)} on ${formatServers(servers)}, with SIGTERM or SIGKILL and not with "leave".\n`);
+		print(
+			`Now stop ${productName(from)} on ${formatServers(servers)}, with SIGTERM or SIGKILL and not with "leave".\n`,
+		);
 		return;
 	}
 
@@ -124,7 +131,11 @@ async function stopServers({ from, stopCommand, print, environment }: Migration,
 			runCommand(
 				{ argv: ["sh", "-c", stopCommand] },
 				// Pass the names in the environment, because the shell would interpret them if they were part of the command.
-				{ environment: { ...environment, NODE: Node, ADDRESS: parseHost(Address) }, timeoutMs: stopMsMax, capture: true },
+				{
+					environment: { ...environment, NODE: Node, ADDRESS: parseHost(Address) },
+					timeoutMs: stopMsMax,
+					capture: true,
+				},
 			),
 		),
 	);

@@ -48,8 +48,12 @@ export const raftListPeers = simpleCommand({
 });
 
 /** Returns a server's last log index and how far it trails the leader, formatted as in newer versions of Consul. */
-function formatLagColumns(server: RaftConfiguration["Servers"][number], { Servers }: AutopilotHealth): readonly string[] {
-	const findLastIndex = (wanted: (each: AutopilotHealth["Servers"][number]) => boolean) => Servers.find(wanted)?.LastIndex;
+function formatLagColumns(
+	server: RaftConfiguration["Servers"][number],
+	{ Servers }: AutopilotHealth,
+): readonly string[] {
+	const findLastIndex = (wanted: (each: AutopilotHealth["Servers"][number]) => boolean) =>
+		Servers.find(wanted)?.LastIndex;
 	const serverIndex = findLastIndex(({ ID }) => ID === server.ID);
 	if (serverIndex === undefined) return ["-", "-"];
 	if (server.Leader) return [String(serverIndex), "-"];

@@ -75,7 +75,11 @@ const failedStatus = 4;
  * Returns the error for an unknown node. It only suggests failed agents, so that a typo cannot lead to removing a
  * healthy one.
  */
-async function unknownMemberError(client: Client, node: string, { wan }: { readonly wan: boolean }): Promise<DiscoError> {
+async function unknownMemberError(
+	client: Client,
+	node: string,
+	{ wan }: { readonly wan: boolean },
+): Promise<DiscoError> {
 	const members = await client.agent.members({ wan });
 	const similar = nearest(
 		node,

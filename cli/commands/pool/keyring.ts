@@ -86,7 +86,10 @@ function rethrowKeyringError(error: unknown): never {
 	);
 }
 
-async function readKeyrings(client: Client, query: Parameters<Client["call"]>[0]["query"]): Promise<readonly Keyring[]> {
+async function readKeyrings(
+	client: Client,
+	query: Parameters<Client["call"]>[0]["query"],
+): Promise<readonly Keyring[]> {
 	const response = await client.call({ path, query }).catch(rethrowKeyringError);
 	return JSON.parse(response.body.toString("utf8")) as readonly Keyring[];
 }

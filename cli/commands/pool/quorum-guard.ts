@@ -1,7 +1,7 @@
 import { type Client, isHttpStatus } from "../../../client/index.ts";
 import { isOnEtcd } from "../../../lib/api/verdict/agent-facts.ts";
 import type { ServerFact } from "../../../lib/api/verdict/facts.ts";
-import { requiredServerCount, recoveryAdvice } from "../../../lib/api/verdict/rules/server-rules.ts";
+import { recoveryAdvice, requiredServerCount } from "../../../lib/api/verdict/rules/server-rules.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import type { FlagSpecs } from "../../../lib/options/flags.ts";
 import { type CommandIo, isCompatible } from "../../command.ts";
@@ -39,14 +39,16 @@ export async function guardQuorum(
 	const { io, force, isElsewhere = false } = options;
 	if (force === true || isCompatible(io)) return;
 
-	const view = await (isElsewhere ? readLeaderView(client) : readLocalView(client, isTarget)).catch((error: unknown) => {
-		throw new DiscoError(
-			"QUORUM_UNKNOWN",
-			`failed to check whether enough servers would be left: ${errorMessage(error)}; nothing was changed. ` +
-				`${isHttpStatus(error, 403) ? "Use a token with operator:read" : "Try again, or run disco status"}; -force skips this check`,
-			{ cause: error },
-		);
-	});
+	const view = await (isElsewhere ? readLeaderView(client) : readLocalView(client, isTarget)).catch(
+		(error: unknown) => {
+			throw new DiscoError(
+				"QUORUM_UNKNOWN",
+				`failed to check whether enough servers would be left: ${errorMessage(error)}; nothing was changed. ` +
+					`${isHttpStatus(error, 403) ? "Use a token with operator:read" : "Try again, or run disco status"}; -force skips this check`,
+				{ cause: error },
+			);
+		},
+	);
 
 	const { servers } = view;
 	const target = servers.find(isTarget);
@@ -88,7 +90,8 @@ export async function guardQuorum(
 async function readLocalView(client: Client, isTarget: (server: ServerIdentity) => boolean): Promise<ClusterView> {
 	const members = await client.agent.members(limit);
 	const target = members.filter(({ Name: name, Tags }) => isTarget({ id: Tags["id"] ?? "", name, address: "" }));
-	if (target.length > 0 && target.every(({ Tags }) => Tags["role"] !== "consul")) return { servers: [], isOnEtcd: false };
+	if (target.length > 0 && target.every(({ Tags }) => Tags["role"] !== "consul"))
+		return { servers: [], isOnEtcd: false };
 
 	// If this request gets no response, assume that there is no leader and use the agent's own list of servers.
 	const leader = await client.status.leader(limit).catch(fallbackOnFailure(""));

@@ -40,10 +40,12 @@ that means. The exit code is 0 if all live agents and no others acknowledged it,
 			return isConsistent ? 0 : mismatchExitCode;
 		}
 
-		if (values.verbose === true) io.stdout(formatMembers(Members.filter(({ AckMs }) => AckMs !== null).sort(compareAckTimes)));
+		if (values.verbose === true)
+			io.stdout(formatMembers(Members.filter(({ AckMs }) => AckMs !== null).sort(compareAckTimes)));
 		io.stdout(`${liveMembers.length - silent.length} of ${liveMembers.length} live members acknowledged.\n`);
 		if (silent.length > 0) io.stdout(`\nNo acknowledgement from:\n${formatMembers(silent)}${silentExplanation}`);
-		if (gone.length > 0) io.stdout(`\nAcknowledged, but marked as failed or left:\n${formatMembers(gone)}${goneExplanation}`);
+		if (gone.length > 0)
+			io.stdout(`\nAcknowledged, but marked as failed or left:\n${formatMembers(gone)}${goneExplanation}`);
 		if (Unknown.length > 0)
 			io.stdout(
 				`\nAcknowledged, but not in the pool:\n${Unknown.map((name) => `  ${name}\n`).join("")}${unknownExplanation}`,

@@ -92,7 +92,11 @@ export const routesRemove = simpleCommand({
 	},
 });
 
-async function applyChanges(client: Client, replaced: readonly string[], operations: readonly TxnOperation[]): Promise<void> {
+async function applyChanges(
+	client: Client,
+	replaced: readonly string[],
+	operations: readonly TxnOperation[],
+): Promise<void> {
 	const result = await client.txn.apply(await withStaleInstancesRemoved(client, replaced, operations));
 	if (!result.committed) throw new DiscoError("ROUTE_REFUSED", `nothing was changed: ${result.errors[0]?.What}`);
 }

@@ -41,7 +41,10 @@ export const routesAdopt = simpleCommand({
 				for (const host of hosts) {
 					while ((await kv.get(recordKeys.adopt + host)).value !== undefined) {
 						if (nodeClock.monotonicMs() > untilMs)
-							throw adoptionError(host, `no balancer replaced its records within ${waitMs / 1_000} s; disco routes shows why`);
+							throw adoptionError(
+								host,
+								`no balancer replaced its records within ${waitMs / 1_000} s; disco routes shows why`,
+							);
 						await pause(pollMs, nodeClock);
 					}
 

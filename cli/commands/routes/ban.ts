@@ -1,7 +1,7 @@
 import { type Client, HttpStatusError, isHttpStatus } from "../../../client/index.ts";
 import { formatDuration } from "../../../lib/duration.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { bannedNetwork, parseCidr, networksOverlap } from "../../../lib/routes/index.ts";
+import { bannedNetwork, networksOverlap, parseCidr } from "../../../lib/routes/index.ts";
 import { decodeText } from "../../../lib/text/index.ts";
 import { type CommandIo, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
@@ -59,9 +59,11 @@ export const routesUnban = simpleCommand({
 
 		const removed = previouslyBanned.filter((network) => networks.has(network));
 		const [only] = networks.size === 1 ? [...networks].map(parseCidr) : [];
-		const overlapping = only && previouslyBanned.find((network) => !networks.has(network) && networksOverlap(only, parseCidr(network)));
+		const overlapping =
+			only && previouslyBanned.find((network) => !networks.has(network) && networksOverlap(only, parseCidr(network)));
 		const remark = overlapping === undefined ? "" : `; ${overlapping} overlaps it and is still banned`;
-		if (removed.length === 0) throw new DiscoError("NOT_BANNED", `no ban exists for ${describeNetworks([...networks])}${remark}`);
+		if (removed.length === 0)
+			throw new DiscoError("NOT_BANNED", `no ban exists for ${describeNetworks([...networks])}${remark}`);
 
 		io.stdout(`Lifted the ban on ${describeNetworks(removed)}${remark}\n`);
 		return 0;

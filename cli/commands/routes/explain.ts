@@ -3,10 +3,10 @@ import { shortInstanceName } from "../../../lib/catalog/instance-name.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import {
 	certificateText,
+	describeRequestPaths,
 	type MergedRoute,
 	parseRouteAddress,
 	type RouteAddress,
-	describeRequestPaths,
 	wildcardForHost,
 } from "../../../lib/routes/index.ts";
 import { showInvisible } from "../../../lib/text/index.ts";
@@ -45,7 +45,8 @@ export function matchRoutes(url: string, routes: readonly MergedRoute[]): RouteM
 
 	const candidates = routes.flatMap((route): Candidate[] => {
 		const address = tryParseAddress(route);
-		const matchesHost = address?.port === requested.port && [requested.host, wildcardForHost(requested.host)].includes(address.host);
+		const matchesHost =
+			address?.port === requested.port && [requested.host, wildcardForHost(requested.host)].includes(address.host);
 		return matchesHost ? [{ route, address }] : [];
 	});
 
@@ -73,7 +74,11 @@ export function matchRoutes(url: string, routes: readonly MergedRoute[]): RouteM
 		Redirected: requested.scheme === "http" && winner?.address.scheme === "https",
 		Others: candidates
 			.filter((one) => one !== winner)
-			.map((one) => ({ Address: one.route.Address, Service: one.route.Service, Reason: explainMismatch(one) ?? explainPrecedence(one) })),
+			.map((one) => ({
+				Address: one.route.Address,
+				Service: one.route.Service,
+				Reason: explainMismatch(one) ?? explainPrecedence(one),
+			})),
 	};
 }
 
@@ -130,7 +135,12 @@ export function formatRouteMatch({ URL: url, Route: route, Redirected, Others }:
 		),
 		section(
 			"Instances:",
-			route.Instances.map((one) => [shortInstanceName(one), one.Address, formatInstanceState(one), formatTraffic(one.Traffic)]),
+			route.Instances.map((one) => [
+				shortInstanceName(one),
+				one.Address,
+				formatInstanceState(one),
+				formatTraffic(one.Traffic),
+			]),
 		),
 		section(
 			"Request paths:",

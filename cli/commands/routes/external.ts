@@ -25,7 +25,8 @@ export function externalRouteOperations({ name, urls, meta }: ExternalRoute): re
 	const Meta = { ...Object.fromEntries(protocols), ...meta };
 
 	for (const [key, value] of Object.entries(meta))
-		if (value.length > 512) throw invalidRoute(`${key} is longer than 512 characters; use an option set for longer values`);
+		if (value.length > 512)
+			throw invalidRoute(`${key} is longer than 512 characters; use an option set for longer values`);
 	const problem = metaProblem(Meta);
 	if (problem !== undefined) throw invalidRoute(problem);
 
@@ -49,7 +50,8 @@ function parseTarget(url: string) {
 	const [Address, port] = [v6 ?? name, givenPort ?? defaultPorts[scheme]];
 	if (Address === undefined || !(Number(port) >= 1) || !URL.canParse(`http://${name ?? `[${Address}]`}:${port}`))
 		throw invalidRoute(`${JSON.stringify(url)} is not a target such as http://192.168.1.20:8080 or https://nas.lan`);
-	if (path !== "/") throw invalidRoute(`the target ${JSON.stringify(url)} has a path; use the option rewrite=PATH instead`);
+	if (path !== "/")
+		throw invalidRoute(`the target ${JSON.stringify(url)} has a path; use the option rewrite=PATH instead`);
 
 	return { scheme, Address, Port: Number(port) };
 }

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { type Client, isHttpStatus } from "../../../client/index.ts";
 import { balancerCodes, type Problem } from "../../../lib/api/index.ts";
-import { findBalancers, certificateText, type MergedRoute, mergeRoutes } from "../../../lib/routes/index.ts";
+import { certificateText, findBalancers, type MergedRoute, mergeRoutes } from "../../../lib/routes/index.ts";
 import { edgeBalancerDir, type LocalRoutes, localRoutesFile } from "../../../lib/routes/local-routes.ts";
 import { showInvisible } from "../../../lib/text/index.ts";
 import { type CommandIo, requireArguments, simpleCommand } from "../../command.ts";

@@ -2,7 +2,13 @@ import { kvBytes } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { routeKeys } from "../../../lib/routes/index.ts";
 import { decodeText, showInvisible } from "../../../lib/text/index.ts";
-import { defaultSet, parseSet, readAssignments, optionSetLines, formatOptionSet } from "../../../template/balancer/index.ts";
+import {
+	defaultSet,
+	formatOptionSet,
+	optionSetLines,
+	parseSet,
+	readAssignments,
+} from "../../../template/balancer/index.ts";
 import { type Command, commandGroup, isHelp, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
 
@@ -70,7 +76,8 @@ const set = simpleCommand({
 		await withClient(values, io, async ({ kv }) => {
 			const previous = decodeText((await kv.raw(key)).value ?? new Uint8Array(), key);
 
-			const kept = (name === defaultSet && parseSet(previous).options.use?.filter((each) => importedSetPattern.test(each))) || [];
+			const kept =
+				(name === defaultSet && parseSet(previous).options.use?.filter((each) => importedSetPattern.test(each))) || [];
 			if (kept.length > 0) options.set("use", [...new Set([...kept, ...(parsed.use ?? [])])].join(","));
 			await kv.put(key, formatOptionSet(options));
 			if (kept.length > 0) io.stdout(`Kept use=${kept.join(",")} from the import; to drop it, delete the set first\n`);

@@ -50,7 +50,9 @@ export async function buildCheck(
 async function resolveHttpUrl(given: string, port: number | undefined, host: () => Promise<string>): Promise<string> {
 	if (/^https?:\/\//i.test(given) && URL.canParse(given)) return given;
 	if (!given.startsWith("/"))
-		throw invalidArgument(`option -check-http: "${given}" is not a path such as /health, or an http:// or https:// URL`);
+		throw invalidArgument(
+			`option -check-http: "${given}" is not a path such as /health, or an http:// or https:// URL`,
+		);
 	if (!port) throw invalidArgument(`-check-http ${given} needs -port; alternatively, specify a full URL`);
 	return `http://${hostPort(await host(), port)}${given}`;
 }

@@ -1,9 +1,9 @@
 import { existsSync } from "node:fs";
 import {
 	type CheckDefinition,
-	toCheckFields,
 	readFragments,
 	type ServiceDefinition,
+	toCheckFields,
 	toServiceFields,
 } from "../../../agent/config/index.ts";
 import { toApiCheck, toApiService } from "../../../agent/registration/index.ts";

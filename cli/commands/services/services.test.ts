@@ -3,8 +3,8 @@ import type { ServiceEntry } from "../../../lib/api/index.ts";
 import { buildServiceRows } from "../../../lib/api/verdict/service-rows.ts";
 import { servicesCommand } from "../../../lib/api/verdict/services-command.ts";
 import { buildCheck } from "./check-flags.ts";
-import { summarizeService, listInstances } from "./instances.ts";
-import { formatServiceList, formatServiceDetails } from "./text.ts";
+import { listInstances, summarizeService } from "./instances.ts";
+import { formatServiceDetails, formatServiceList } from "./text.ts";
 
 function entry(ID: string, Status?: string, Output = "", Tags = ["prod"]): ServiceEntry {
 	const Checks = Status === undefined ? [] : [{ CheckID: "c", ServiceID: ID, Status, Output, Notes: "", Name: "" }];
@@ -22,7 +22,10 @@ const api = [
 const longest = (text: string) => Math.max(...text.split("\n").map((line) => line.length));
 
 it("lists services worst first, with those of lost servers", () => {
-	const rows = buildServiceRows([summarizeService("docs", [entry("d", "passing", "", [])]), summarizeService("api", api)], lost);
+	const rows = buildServiceRows(
+		[summarizeService("docs", [entry("d", "passing", "", [])]), summarizeService("api", api)],
+		lost,
+	);
 	const services = rows.map((row) => ({ ...row, routes: row.name === "api" ? ["a.test", "b.test"] : [] }));
 	expect(formatServiceList(services, 80)).toBe(`SERVICE  STATE     SERVING  ROUTE      TAGS
 cron     DOWN      0        -          -
@@ -57,7 +60,9 @@ it("fits long names into 80 columns, keeps their ends, and escapes line breaks",
 	const entries = [entry(name, "passing", "", ["t".repeat(90)])];
 	const services = buildServiceRows([summarizeService(name, entries)], []).map((row) => ({ ...row, routes: [] }));
 	const instances = listInstances(entries);
-	const one = services.map((each) => formatServiceDetails({ ...each, name: "a" }, { instances, lost: [], width: 80, nowMs: 0 }));
+	const one = services.map((each) =>
+		formatServiceDetails({ ...each, name: "a" }, { instances, lost: [], width: 80, nowMs: 0 }),
+	);
 	for (const text of [formatServiceList(services, 80), ...one]) {
 		expect(longest(text)).toBe(80);
 		expect(text).toMatch(/^…x+\\nend {2}healthy/m);

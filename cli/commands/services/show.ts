@@ -1,9 +1,9 @@
 import { type Client, isHttpStatus, type ReadOptions } from "../../../client/index.ts";
 import type { LostServer } from "../../../lib/api/index.ts";
 import {
+	buildServiceRows,
 	hasCounts,
 	isUserService,
-	buildServiceRows,
 	type ServiceCounts,
 	type ServiceRow,
 } from "../../../lib/api/verdict/service-rows.ts";
@@ -13,13 +13,13 @@ import type { CommandIo } from "../../command.ts";
 import { withClient } from "../../input/client-flags.ts";
 import { jsonText } from "../../output/format.ts";
 import { describeMissingService } from "../../output/unknown-service.ts";
-import { wrapWithLabel, outputWidth } from "../../output/wrap.ts";
+import { outputWidth, wrapWithLabel } from "../../output/wrap.ts";
 import { mapConcurrently } from "../doctor/map-concurrently.ts";
 import { readLostServers } from "../doctor/servers.ts";
 import { fallbackOnFailure } from "../fallback-on-failure.ts";
-import { summarizeService, listInstances } from "./instances.ts";
+import { listInstances, summarizeService } from "./instances.ts";
 import { portZeroWarnings, readPortZeroWarnings } from "./port-zero.ts";
-import { type RoutedService, formatServiceList, formatServiceDetails } from "./text.ts";
+import { formatServiceDetails, formatServiceList, type RoutedService } from "./text.ts";
 
 /** Limits the wait for lost servers and routes, because the list is still useful without them. */
 const limit = { timeoutMs: 3_000 };
@@ -97,7 +97,9 @@ async function readCounts(
 	const summaries = value.filter(isUserService);
 	const counts = hasCounts(summaries)
 		? summaries
-		: await mapConcurrently(summaries, async ({ Name }) => summarizeService(Name, (await client.health.service(Name, read)).value));
+		: await mapConcurrently(summaries, async ({ Name }) =>
+				summarizeService(Name, (await client.health.service(Name, read)).value),
+			);
 	return { counts: counts.filter(({ InstanceCount }) => InstanceCount > 0), isFiltered: filteredByAcls === true };
 }
 

@@ -1,8 +1,8 @@
 import type { LostServer } from "../../../lib/api/index.ts";
-import { type ServiceRow, formatServingCount } from "../../../lib/api/verdict/service-rows.ts";
+import { formatServingCount, type ServiceRow } from "../../../lib/api/verdict/service-rows.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
 import { clippedLines, oneLine } from "../../output/columns.ts";
-import { wrapWithLabel, wrapText } from "../../output/wrap.ts";
+import { wrapText, wrapWithLabel } from "../../output/wrap.ts";
 import { formatLostServer } from "../status/lost-text.ts";
 import type { Instance } from "./instances.ts";
 

@@ -23,6 +23,7 @@ it("counts what belongs to the service mesh by kind, and nothing that each Consu
 		...[13, 14, 15, 30, 31, 32, 33, 42].map((type) => [type, {}] as const),
 		...[[35, new Uint8Array(3)] as const, [17, { AccessorID: "" }] as const, [17, { AccessorID: "a" }] as const],
 	);
+
 	expect(Object.fromEntries(countLeftOutRecords(state))).toEqual({
 		"settings of connect-proxy": 1,
 		"Register of a peer": 1,
@@ -44,6 +45,7 @@ it("names the auth methods, tokens and roles that will not work", () => {
 		[17, { AccessorID: "t2", ...templated("builtin/service") }],
 		[23, { Name: "edge", ...templated("builtin/api-gateway") }],
 	);
+
 	expect(findUnusableRecords(state).map(({ code, text }) => `${code} ${text}`)).toEqual([
 		expect.stringMatching(/^AUTH_METHOD_UNSUPPORTED .*"kubernetes": "k1", "k2"$/),
 		expect.stringMatching(/^AUTH_METHOD_AUDIENCES .*: "open"$/),

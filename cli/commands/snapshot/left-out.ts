@@ -80,7 +80,8 @@ function* authMethodCauses(method: Value): Generator<UnusableRecord> {
 	const config = Object.entries(asMap(fieldOf(method, "Config")));
 	const setting = (wanted: string) => config.find(([key]) => key.toLowerCase() === wanted)?.[1];
 	const audiences = setting("boundaudiences");
-	if (asString(setting("oidcdiscoveryurl")) === "" || asList(audiences).length > 0 || asString(audiences) !== "") return;
+	if (asString(setting("oidcdiscoveryurl")) === "" || asList(audiences).length > 0 || asString(audiences) !== "")
+		return;
 
 	yield {
 		code: "AUTH_METHOD_AUDIENCES",

@@ -3,7 +3,7 @@ import { describeDuration } from "../../../lib/api/verdict/duration.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { columns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
-import { readPreviousCluster, readBackup } from "../cluster/previous-cluster.ts";
+import { readBackup, readPreviousCluster } from "../cluster/previous-cluster.ts";
 import { formatRestoreWarnings } from "./left-out.ts";
 import { readSnapshot } from "./read-snapshot.ts";
 

@@ -1,7 +1,7 @@
 import type { LostServer, Problem } from "../../../lib/api/index.ts";
 import { shellWord } from "../../../lib/api/verdict/shell-word.ts";
 import { oneLine } from "../../output/columns.ts";
-import { wrapWithLabel, wrapText } from "../../output/wrap.ts";
+import { wrapText, wrapWithLabel } from "../../output/wrap.ts";
 import { formatAge } from "./age.ts";
 
 const label = "LOST  ";

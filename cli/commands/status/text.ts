@@ -3,11 +3,11 @@ import { describeDuration } from "../../../lib/api/verdict/duration.ts";
 import { formatServingCount } from "../../../lib/api/verdict/service-rows.ts";
 import { showInvisible } from "../../../lib/text/index.ts";
 import { columns, oneLine } from "../../output/columns.ts";
-import { wrapWithLabel, wrapText } from "../../output/wrap.ts";
-import { formatProblemCode, toFinding, routeCodes, serviceCodes } from "../doctor/finding.ts";
+import { wrapText, wrapWithLabel } from "../../output/wrap.ts";
+import { formatProblemCode, routeCodes, serviceCodes, toFinding } from "../doctor/finding.ts";
 import { formatFindings } from "../doctor/report.ts";
 import { formatAge } from "./age.ts";
-import { formatLostServers, formatDegradedByLoss } from "./lost-text.ts";
+import { formatDegradedByLoss, formatLostServers } from "./lost-text.ts";
 
 const rowsMax = 30;
 const routesMax = 5;
@@ -47,7 +47,8 @@ export function formatClusterStatus(verdict: Verdict, screen: Screen): string {
 		wrapWithLabel(`${statusLabels[Status]}  `, `${Headline}.`, width),
 		formatLostServers(lost, { hasNoSpare, ...screen }),
 		formatFindings(main.filter(({ Code }) => !inBlocks.includes(Code)).map(toFinding), width),
-		formatServiceTable(withCodes(serviceCodes), countUnlisted(serviceCodes), screen) + formatDegradedByLoss(lost, services, width),
+		formatServiceTable(withCodes(serviceCodes), countUnlisted(serviceCodes), screen) +
+			formatDegradedByLoss(lost, services, width),
 		formatRouteProblems(withCodes(routeCodes), countUnlisted(routeCodes), screen),
 		overview === undefined
 			? ""

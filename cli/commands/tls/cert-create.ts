@@ -113,7 +113,9 @@ function readCa(
 		.map((block) => new X509Certificate(block))
 		.find((each) => each.checkPrivateKey(key));
 	if (certificate === undefined)
-		throw unreadableError(`${keyFile} is not the key for ${certificateFile}; specify a matching pair with -ca and -key`);
+		throw unreadableError(
+			`${keyFile} is not the key for ${certificateFile}; specify a matching pair with -ca and -key`,
+		);
 	return { certificate, key };
 }
 

@@ -1,8 +1,10 @@
-// The demo's service. It answers with the name of its container; /health is its health check, and /slow?seconds=6 answers slowly.
+// The demo's service. It answers with the name of its container; /health is its health check, and /slow?seconds=6
+// answers slowly.
 //
-// After SIGTERM (`docker stop`) it drains: it continues to answer until no request came for DRAIN_QUIET_MS, at most for DRAIN_MAX_MS.
-// Then it closes its port, finishes the open requests and exits. In this time the registrator puts it into maintenance, and the load
-// balancer stops sending requests. DRAIN_MAX_MS must be shorter than Docker's patience (`docker stop -t`, 10 s).
+// After SIGTERM (`docker stop`) it drains: it continues to answer until no request came for DRAIN_QUIET_MS, at most for
+// DRAIN_MAX_MS. Then it closes its port, finishes the open requests and exits. In this time the registrator puts it
+// into maintenance, and the load balancer stops sending requests. DRAIN_MAX_MS must be shorter than Docker's patience
+// (`docker stop -t`, 10 s).
 import { createServer } from "node:http";
 import { hostname } from "node:os";
 

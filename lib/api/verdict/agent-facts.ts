@@ -79,7 +79,9 @@ export function serverFacts(
 
 	const statusById = new Map(members.map((member) => [member.Tags["id"] ?? member.Name, member.Status]));
 	const aliveAddresses = new Set(
-		members.filter(({ Status }) => Status === aliveStatus).map(({ Addr, Tags }) => hostPort(Addr, Number(Tags["port"]))),
+		members
+			.filter(({ Status }) => Status === aliveStatus)
+			.map(({ Addr, Tags }) => hostPort(Addr, Number(Tags["port"]))),
 	);
 
 	return configured.map((server) => {

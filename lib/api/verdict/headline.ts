@@ -49,7 +49,9 @@ export function buildHeadline(
 		return isAllChecked ? "Everything is all right" : "No problem was found, but not everything could be checked";
 
 	// Checks and services are read one after the other, so a detail may be listed without the problem that covers it.
-	const mainProblems = problems.some(({ IsDetail }) => !IsDetail) ? problems.filter(({ IsDetail }) => !IsDetail) : problems;
+	const mainProblems = problems.some(({ IsDetail }) => !IsDetail)
+		? problems.filter(({ IsDetail }) => !IsDetail)
+		: problems;
 
 	const counts = new Map<ProblemKind | undefined, number>();
 	const count = (kind: ProblemKind | undefined, by: number) => counts.set(kind, (counts.get(kind) ?? 0) + by);

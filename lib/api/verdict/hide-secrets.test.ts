@@ -26,6 +26,7 @@ it("hides the secrets in a response and keeps everything else", () => {
 		ServiceTags: null,
 	};
 	const shown = hideSecretFields({ c: check, Meta: { db_password: "SECRET", version: "1" }, Token: "" });
+
 	expect(JSON.stringify(shown)).not.toContain("SECRET");
 	expect(shown).toMatchObject({
 		c: { CheckID: "c", Definition: { Header: { Accept: ["a/b"] }, Timeout: 3 }, ServiceTags: null },

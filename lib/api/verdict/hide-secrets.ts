@@ -33,7 +33,8 @@ export function hideSecrets(text: string): string {
 /** Hides the secrets in a parsed JSON value: the values of fields with secret names, and secrets within any string. */
 export function hideSecretFields(value: unknown, name = ""): unknown {
 	if (typeof value === "string") return value !== "" && isSecretName(name) ? hidden : hideSecrets(value);
-	if (Array.isArray(value)) return value.map((each, at) => hideSecretFields(hideSecretArgument(each, value[at - 1]), name));
+	if (Array.isArray(value))
+		return value.map((each, at) => hideSecretFields(hideSecretArgument(each, value[at - 1]), name));
 	if (typeof value !== "object" || value === null) return value;
 	return Object.fromEntries(Object.entries(value).map(([field, each]) => [field, hideSecretFields(each, field)]));
 }

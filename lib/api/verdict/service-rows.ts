@@ -43,7 +43,10 @@ export function isUserService({ Name }: { readonly Name: string }): boolean {
 }
 
 /** Builds a row for each service, worst first, including the services that were lost with a server. */
-export function buildServiceRows(services: readonly ServiceCounts[], lost: readonly LostServer[]): readonly ServiceRow[] {
+export function buildServiceRows(
+	services: readonly ServiceCounts[],
+	lost: readonly LostServer[],
+): readonly ServiceRow[] {
 	const rows = new Map(services.map((each) => [each.Name, buildRow(each)]));
 	for (const name of new Set(lost.flatMap(({ Services }) => Services))) {
 		const servers = lost.filter(({ Services }) => Services.includes(name));

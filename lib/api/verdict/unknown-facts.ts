@@ -1,7 +1,12 @@
 import type { ProblemCode, Verdict } from "../problems.ts";
 
 /** With any of these problems, a balancer's routes are missing from the verdict. */
-const codesThatHideRoutes: readonly ProblemCode[] = ["starting", "routes-unknown", "balancer-missing", "balancer-not-ready"];
+const codesThatHideRoutes: readonly ProblemCode[] = [
+	"starting",
+	"routes-unknown",
+	"balancer-missing",
+	"balancer-not-ready",
+];
 
 export function hasLeader({ Counts, Overview }: Verdict): boolean {
 	return Counts["no-leader"] === undefined && Overview?.Leader !== "";

@@ -247,7 +247,12 @@ class Pipe {
 }
 
 /** Picks the local address for a new socket. Fails if the host does not have the address, or if the port is in use. */
-function allocateAddress(host: Host, taken: Map<number, unknown>, addresses: readonly string[], wanted: Address): Address {
+function allocateAddress(
+	host: Host,
+	taken: Map<number, unknown>,
+	addresses: readonly string[],
+	wanted: Address,
+): Address {
 	if (!addresses.includes(wanted.host)) {
 		const text = `${wanted.host}:${wanted.port}`;
 		throw new DiscoError("ADDRESS_NOT_AVAILABLE", `cannot listen on ${text}: this host has ${addresses.join(", ")}`);

@@ -5,7 +5,7 @@ import { nginxProxyRoutes } from "./nginx-proxy.ts";
 import { traefikRoutes } from "./traefik.ts";
 import type { Translation, TranslationContext } from "./translation.ts";
 
-export { type NearLabel, findNearLabels, withNearLabels } from "./near-labels.ts";
+export { findNearLabels, type NearLabel, withNearLabels } from "./near-labels.ts";
 export { Neighbourhood } from "./neighbours.ts";
 export { parseTraefikSettings, withForwardAuthNames } from "./traefik-settings.ts";
 export { metaByPort, type Neighbours, type TraefikSettings, type TranslatedCheck } from "./translation.ts";
@@ -41,6 +41,11 @@ export function translateLabels(
 	const problem = "the container has both nginx-proxy and Traefik labels; remove one of the two, or set SERVICE_ROUTE";
 	if (withAddresses.length > 1) return { ...chosen, routes: chosen.routes.map((route) => ({ ...route, problem })) };
 
-	const otherProblems = all.flatMap((each) => (each === chosen ? [] : each.routes.flatMap((route) => route.problem ?? [])));
-	return { ...chosen, routes: chosen.routes.map((route) => ({ ...route, warnings: [...route.warnings, ...otherProblems] })) };
+	const otherProblems = all.flatMap((each) =>
+		each === chosen ? [] : each.routes.flatMap((route) => route.problem ?? []),
+	);
+	return {
+		...chosen,
+		routes: chosen.routes.map((route) => ({ ...route, warnings: [...route.warnings, ...otherProblems] })),
+	};
 }

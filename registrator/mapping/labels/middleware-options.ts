@@ -3,7 +3,7 @@
  */
 import { tryParseDurationMs } from "../../../lib/duration.ts";
 import type { MiddlewareLabel } from "./rows.ts";
-import { isTrue, splitList, type Options, type Settings } from "./translation.ts";
+import { isTrue, type Options, type Settings, splitList } from "./translation.ts";
 
 export function translateStripPrefix({ value, paths }: MiddlewareLabel): Options | undefined {
 	const prefixes = splitList(value).map((prefix) => prefix.replace(/\/$/, ""));
@@ -97,7 +97,10 @@ export function translateCors({ settings }: MiddlewareLabel): Options {
  */
 export function toggledHeader(name: string, defaultValue: string, label: string, custom = "") {
 	return ({ settings }: MiddlewareLabel) =>
-		headerOption(name, settings.get(`headers.${custom}`) || (isTrue(settings.get(`headers.${label}`)) ? defaultValue : ""));
+		headerOption(
+			name,
+			settings.get(`headers.${custom}`) || (isTrue(settings.get(`headers.${label}`)) ? defaultValue : ""),
+		);
 }
 
 export function translateHsts({ settings, isSecure }: MiddlewareLabel): Options | undefined {

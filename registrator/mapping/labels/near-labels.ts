@@ -54,14 +54,16 @@ export function findNearLabels(container: Container, spelling: MetadataSpelling)
 
 	const stems = [prefix, labelPrefix, labelPrefix.replace(/[^.]+\.$/, "")].map(removeSeparators);
 	return [...variables, ...labels].flatMap(({ name, value, prefixes }) => {
-		const [, stem, port, number = "", rest = ""] = squashedName.exec(removeSeparators(name.slice(0, nameLengthMax))) ?? [];
+		const [, stem, port, number = "", rest = ""] =
+			squashedName.exec(removeSeparators(name.slice(0, nameLengthMax))) ?? [];
 		if (stem === undefined || Number(number) > routeNumberMax) return [];
 
 		const metaKey = toMetadataKey(name, prefixes);
 		if (isRouteKey(metaKey ?? "")) return [];
 
 		const text = unquote(value);
-		const option = knownOptions.find((each) => removeSeparators(each) === rest) ?? /^header(?=.)/.exec(rest)?.[0].concat("_NAME");
+		const option =
+			knownOptions.find((each) => removeSeparators(each) === rest) ?? /^header(?=.)/.exec(rest)?.[0].concat("_NAME");
 		const isAddress = rest === "" && addressPattern.test(text.split(/[\s,]/, 1)[0] ?? "");
 
 		// Without a prefix, the value must look like a protection, because an application may have its own

@@ -20,7 +20,10 @@ const login = { ...server("auth"), [address]: "http://server/check" };
 
 function setUp() {
 	const neighbourhood = new Neighbourhood();
-	const source = createServiceSource({ render: async () => "" }, { ...plainMapping, internal: true, dialects: ["traefik"] });
+	const source = createServiceSource(
+		{ render: async () => "" },
+		{ ...plainMapping, internal: true, dialects: ["traefik"] },
+	);
 	const visit = async (name: string, labels: Record<string, string>) => {
 		const container = { ...parseContainer(inspectResponse({ name, labels })), id: name };
 		return (await source(container, undefined, [], neighbourhood)).services[0]?.meta;

@@ -70,7 +70,9 @@ export class Neighbourhood implements Neighbours {
 		});
 
 		const { id } = container;
-		const middlewares = [...readSharedMiddlewares(container)].map(([name, each]) => [name.toLowerCase(), each] as const);
+		const middlewares = [...readSharedMiddlewares(container)].map(
+			([name, each]) => [name.toLowerCase(), each] as const,
+		);
 		const hosts = dockerNames(container).map((name) => [name, { services: result.services, networks }] as const);
 		const services = result.services.map(({ name }) => [name, true] as const);
 
@@ -94,7 +96,9 @@ export class Neighbourhood implements Neighbours {
 
 	/** Returns the containers that must be translated again. */
 	outdated(): readonly string[] {
-		return [...this.#changeDetectors].flatMap(([id, changeDetectors]) => (changeDetectors.some((hasChanged) => hasChanged()) ? id : []));
+		return [...this.#changeDetectors].flatMap(([id, changeDetectors]) =>
+			changeDetectors.some((hasChanged) => hasChanged()) ? id : [],
+		);
 	}
 
 	middleware(name: string): Settings | undefined {

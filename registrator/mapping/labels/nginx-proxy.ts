@@ -7,7 +7,7 @@ import { unquote } from "../route-keys.ts";
 import { headerOption } from "./middleware-options.ts";
 import { checkLabels, findRow } from "./rows.ts";
 import { table } from "./table.ts";
-import { splitList, parsePort, type Translation } from "./translation.ts";
+import { parsePort, splitList, type Translation } from "./translation.ts";
 
 /** The networks that nginx-proxy allows for `NETWORK_ACCESS=internal`. */
 const internalNetworks = "127.0.0.0/8,10.0.0.0/8,172.16.0.0/12,192.168.0.0/16,fc00::/7";
@@ -40,7 +40,9 @@ export function nginxProxyRoutes(container: Container): Translation {
 		return { routes: [{ port: defaultPort, addresses: [], options: {}, problem: problems.join("; "), warnings: [] }] };
 	}
 
-	const certificateHosts = splitList(`${variable("ACME_HOST") ?? ""},${variable("LETSENCRYPT_HOST") ?? ""}`.toLowerCase());
+	const certificateHosts = splitList(
+		`${variable("ACME_HOST") ?? ""},${variable("LETSENCRYPT_HOST") ?? ""}`.toLowerCase(),
+	);
 	const method = variable("HTTPS_METHOD")?.toLowerCase();
 	const schemesForHost = (host: string) => {
 		const hasCertificate =

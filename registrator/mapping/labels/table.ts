@@ -3,15 +3,15 @@
  * translators look up names here, and scripts/labels-document.ts generates the manual's page from this table.
  */
 import {
+	headerOption,
+	toggledHeader,
 	translateAddPrefix,
 	translateCors,
 	translateCustomHeader,
-	headerOption,
 	translateForwardAuth,
-	translateRateLimit,
 	translateHsts,
+	translateRateLimit,
 	translateStripPrefix,
-	toggledHeader,
 } from "./middleware-options.ts";
 import { disables, ignored, type Section, translated, warns } from "./rows.ts";
 import { translateRedirectRegex } from "./traefik-redirects.ts";
@@ -398,7 +398,10 @@ Only file names are read, up to 10,000 per directory. As long as the balancer fi
 			"are used for HTTPS routes if `-certificates` names their directory. A route with only HTTP gets a warning",
 		),
 		disables("certs/HOST.ca.crt certs/ca.crt", "nginx-proxy requires client certificates if one of them exists"),
-		disables("htpasswd/HOST htpasswd/HOST_HASH", "the route is enabled once it has `ROUTE_AUTH` or `ROUTE_FORWARD_AUTH`"),
+		disables(
+			"htpasswd/HOST htpasswd/HOST_HASH",
+			"the route is enabled once it has `ROUTE_AUTH` or `ROUTE_FORWARD_AUTH`",
+		),
 		disables(
 			"vhost.d/HOST vhost.d/HOST_* vhost.d/default vhost.d/default_location",
 			"they may reject clients. The route is enabled once the file is removed or the route has `ROUTE_USE`",

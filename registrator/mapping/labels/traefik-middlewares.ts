@@ -1,8 +1,8 @@
 import { orderMarks } from "../../../lib/routes/translated-routers.ts";
-import { checkLabels, type MiddlewareLabel, findRow, displayName } from "./rows.ts";
+import { checkLabels, displayName, findRow, type MiddlewareLabel } from "./rows.ts";
 import { table } from "./table.ts";
 import { davTarget, isDavDiscovery } from "./traefik-redirects.ts";
-import { splitList, type Options, type Settings } from "./translation.ts";
+import { type Options, type Settings, splitList } from "./translation.ts";
 
 export interface Middlewares {
 	readonly options: Options;
@@ -81,7 +81,9 @@ export function translateMiddlewares(
 
 		if (pathChange !== undefined && "forward_auth" in rest) {
 			// The forward auth service's rules were written for the changed path.
-			const prefixes = splitList(pathChange.get("stripprefix.prefixes")).flatMap((each) => each.replace(/\/$/, "") || []);
+			const prefixes = splitList(pathChange.get("stripprefix.prefixes")).flatMap(
+				(each) => each.replace(/\/$/, "") || [],
+			);
 			if (pathChange.has("addprefix.prefix")) {
 				const problem = `the forward auth middleware ${name} must see the path after addPrefix; put it first, and adapt its rules`;
 				return { options, redirectsToHttps, problem, warnings };
@@ -155,7 +157,10 @@ export function translateMiddleware(context: Context): Outcome {
 	if (problems[0] !== undefined) return { problem: problems[0] };
 	if (kinds.size > 1) return { problem: `it combines several middleware types (${[...kinds].join(", ")})` };
 	if (kind === "chain")
-		return { options: { use: splitList(settings.get("chain.middlewares")).map(middlewareSetName).join(",") }, warnings };
+		return {
+			options: { use: splitList(settings.get("chain.middlewares")).map(middlewareSetName).join(",") },
+			warnings,
+		};
 
 	const options: Record<string, string> = {};
 	for (const [key, value] of settings) {

@@ -1,5 +1,10 @@
 /** Converts the routers of one container into routes that never serve a request that Traefik would have rejected. */
-import { disabledByRouterText, compareRouters, isStartPage, lacksProtection } from "../../../lib/routes/router-comparison.ts";
+import {
+	compareRouters,
+	disabledByRouterText,
+	isStartPage,
+	lacksProtection,
+} from "../../../lib/routes/router-comparison.ts";
 import { plainHttpWarning, type RouterMatch } from "../../../lib/routes/translated-routers.ts";
 import { davRoute, optionsAtHost } from "./traefik-redirects.ts";
 import type { TranslatedRouter } from "./traefik-router.ts";
@@ -16,7 +21,9 @@ export function resolveRouterConflicts(given: readonly TranslatedRouter[]): read
 		const matches = router.matches.map((match) => {
 			if (!match.isClaimed) return match;
 
-			const rivals = routers.filter((other) => other.problem === undefined && claimsAddress(other, router.scheme, match));
+			const rivals = routers.filter(
+				(other) => other.problem === undefined && claimsAddress(other, router.scheme, match),
+			);
 			// A disabled router gives up its address to an enabled one. The enabled router is itself disabled only if it
 			// lacks a protection.
 			if (router.problem !== undefined) return { ...match, isClaimed: rivals.length === 0 };
@@ -98,13 +105,17 @@ function redirectsAll(redirect: TranslatedRouter, router: TranslatedRouter, own:
 }
 
 /** Builds the routes of a router. Addresses that need different options from the rest get a separate route. */
-export function buildRouterRoutes(router: TranslatedRouter, all: readonly TranslatedRouter[]): readonly TranslatedRoute[] {
+export function buildRouterRoutes(
+	router: TranslatedRouter,
+	all: readonly TranslatedRouter[],
+): readonly TranslatedRoute[] {
 	const { port, scheme, warnings } = router;
 	const routes = new Map<string, TranslatedRoute>();
 	for (const match of router.matches.filter(({ isClaimed }) => isClaimed)) {
 		const { closedBy, except } = compareRouters(router, match, all);
 		const cause = all.find((other) => other === closedBy)?.problem;
-		const problem = router.problem ?? (closedBy && `${disabledByRouterText(router, closedBy)}${cause ? ` (${cause})` : ""}`);
+		const problem =
+			router.problem ?? (closedBy && `${disabledByRouterText(router, closedBy)}${cause ? ` (${cause})` : ""}`);
 
 		const own: Options = {
 			...optionsAtHost(router.options, match.host),

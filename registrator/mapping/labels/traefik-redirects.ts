@@ -51,7 +51,9 @@ export function translateRedirectRegex({ settings, hosts, isSecure }: Middleware
 	const [, scheme, start, slash] = /^(https\??):\/\/([\w.-]+)(\/?)(?:\(\.[*+]\)|\.\*)$/.exec(regex) ?? [];
 	if (start === undefined || hosts === undefined || (scheme === "https" && !isSecure)) return undefined;
 
-	const [host, secondHost] = new Set(hosts.filter((each) => /^[*~]/.test(each) || `${each}/`.startsWith(start + slash)));
+	const [host, secondHost] = new Set(
+		hosts.filter((each) => /^[*~]/.test(each) || `${each}/`.startsWith(start + slash)),
+	);
 	if (host === undefined) return {};
 	if (secondHost !== undefined || /^[*~]/.test(host)) return undefined;
 

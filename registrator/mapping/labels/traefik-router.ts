@@ -8,7 +8,14 @@ import { table } from "./table.ts";
 import { tlsSetName, translateMiddlewares } from "./traefik-middlewares.ts";
 import { parseRule, type RuleMatch } from "./traefik-rule.ts";
 import type { Service } from "./traefik-service.ts";
-import { isFalse, splitList, type Neighbours, type Options, type Settings, type TranslatedCheck } from "./translation.ts";
+import {
+	isFalse,
+	type Neighbours,
+	type Options,
+	type Settings,
+	splitList,
+	type TranslatedCheck,
+} from "./translation.ts";
 
 /** The usual names of the entry points for ports 80 and 443. Others may be reachable only from a private network. */
 export const plainEntryPoint = /^(web|http)$/;
@@ -88,7 +95,9 @@ export function translateRouter(
 
 	const options = { ...service.options, ...middlewares.options };
 	const withRouterName = (text: string) => `Traefik router ${name}: ${text}`;
-	const warnings = [...unservedReasons, ...findings.warnings, ...middlewares.warnings, ...service.warnings].map(withRouterName);
+	const warnings = [...unservedReasons, ...findings.warnings, ...middlewares.warnings, ...service.warnings].map(
+		withRouterName,
+	);
 	if (!hasTls && isSecure && isOnPlain && !middlewares.redirectsToHttps) warnings.unshift(redirectedHttpWarning(name));
 
 	return {

@@ -105,7 +105,8 @@ export function parseRule(text: string, isV3 = false): Rule {
 		if (isV3 && kind === "hostregexp" && values.some((value) => v2Placeholder.test(value))) return [];
 
 		if (kind === "host" || kind === "hostheader") {
-			if (values.some((value) => !/^[^\s,/{~]+$/.test(value))) return markBroken(`a value of ${name} is not a host name`);
+			if (values.some((value) => !/^[^\s,/{~]+$/.test(value)))
+				return markBroken(`a value of ${name} is not a host name`);
 			return values.map((value) => ({ host: value.toLowerCase(), path: "" }));
 		}
 
@@ -129,7 +130,8 @@ export function parseRule(text: string, isV3 = false): Rule {
 
 	const matches = parseOr();
 	if (position < tokens.length) markBroken("its syntax is invalid");
-	if (isDropped || (matches.length === 0 && !isBroken)) return { matches: [], problem: v2SyntaxProblem, isBroken: true };
+	if (isDropped || (matches.length === 0 && !isBroken))
+		return { matches: [], problem: v2SyntaxProblem, isBroken: true };
 	if (matches.every(({ host }) => host === anyHost)) markUnsupported("it has no Host");
 
 	// If the rule was not fully understood, treat each exact path as a prefix, because the rule may match more.

@@ -3,10 +3,10 @@ import { table } from "./table.ts";
 import { translateHealthCheck } from "./traefik-check.ts";
 import {
 	isFalse,
-	splitList,
 	type Options,
 	parsePort,
 	type Settings,
+	splitList,
 	type TranslatedCheck,
 	type TranslationContext,
 } from "./translation.ts";
@@ -27,11 +27,14 @@ export function translateServices(
 	context: TranslationContext,
 ): (given: string | undefined) => Service {
 	const defaultService = { port: defaultPort, options: {}, middlewares: [], warnings: [] };
-	const services = new Map([...defined].map(([name, each]) => [name, translateService(name, each, defaultPort, context)]));
+	const services = new Map(
+		[...defined].map(([name, each]) => [name, translateService(name, each, defaultPort, context)]),
+	);
 	const [only = defaultService] = services.values();
 
 	return (given) => {
-		if (!given) return services.size > 1 ? { ...defaultService, problem: "it does not specify which service it uses" } : only;
+		if (!given)
+			return services.size > 1 ? { ...defaultService, problem: "it does not specify which service it uses" } : only;
 
 		const label = given.split("@", 2).map(displayName).join("@");
 		const problem = `the service ${label} is not defined on this container`;

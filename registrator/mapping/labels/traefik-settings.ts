@@ -13,7 +13,11 @@ export function parseTraefikSettings(environment: Readonly<Record<string, string
 			return parts;
 		});
 
-	const entryPoints = parseItems("DISCO_TRAEFIK_ENTRY_POINTS", /^([^=]+)=(web|websecure)$/, "NAME=web or NAME=websecure");
+	const entryPoints = parseItems(
+		"DISCO_TRAEFIK_ENTRY_POINTS",
+		/^([^=]+)=(web|websecure)$/,
+		"NAME=web or NAME=websecure",
+	);
 	const logins = parseItems("DISCO_TRAEFIK_LOGINS", /^([\w-]+)=([\w.-]+):(\d{1,5})$/, "SERVICE=CONTAINER:PORT");
 	const syntax = parseItems("DISCO_TRAEFIK_RULE_SYNTAX", /^v3$/, "v3");
 

@@ -1,7 +1,7 @@
 import { notEnabledMeta } from "../../../lib/routes/translated-routers.ts";
 import { type Container, findNetwork } from "../../docker/container.ts";
 import { tcpPorts } from "../ports.ts";
-import { checkLabels, findRow, displayName } from "./rows.ts";
+import { checkLabels, displayName, findRow } from "./rows.ts";
 import { table } from "./table.ts";
 import { isTraefik } from "./traefik-labels.ts";
 import { buildRouterRoutes, resolveRouterConflicts } from "./traefik-priorities.ts";
@@ -69,7 +69,8 @@ export function traefikRoutes(container: Container, context: TranslationContext)
 			"it has no Traefik rule, and Traefik's default rule is not known; add a router, or remove traefik.enable";
 		// A container may be enabled only to define middlewares for others.
 		const isServed =
-			groupSections(labels, "services").size > 0 || (enable !== undefined && groupSections(labels, "middlewares").size === 0);
+			groupSections(labels, "services").size > 0 ||
+			(enable !== undefined && groupSections(labels, "middlewares").size === 0);
 		const problem = generalWarnings[0] ?? (isServed ? noRule : undefined);
 		return problem === undefined ? { routes: [] } : failWith(problem);
 	}
@@ -81,7 +82,12 @@ export function traefikRoutes(container: Container, context: TranslationContext)
 	const routerContext = { neighbours, roles: traefik?.entryPoints, isV3: traefik?.isV3 ?? false };
 	const translated = [...defined].map(([name, settings]) => {
 		const ruleBytes = Buffer.byteLength(written.get(`http.routers.${name}.rule`) || (settings.get("rule") ?? ""));
-		const own = { name: displayName(name).replaceAll(/[[\]]/g, "-"), settings, ruleBytes, stray: findStrayProblem(name) };
+		const own = {
+			name: displayName(name).replaceAll(/[[\]]/g, "-"),
+			settings,
+			ruleBytes,
+			stray: findStrayProblem(name),
+		};
 		return translateRouter(own, findService(settings.get("service")), middlewares, routerContext);
 	});
 
@@ -176,7 +182,13 @@ function buildTranslation(routers: readonly TranslatedRouter[], generalWarnings:
 
 	routes[0] = {
 		...first,
-		warnings: [...(served.length > 0 ? problems : []), ...first.warnings, ...unroutedWarnings, ...unused, ...generalWarnings],
+		warnings: [
+			...(served.length > 0 ? problems : []),
+			...first.warnings,
+			...unroutedWarnings,
+			...unused,
+			...generalWarnings,
+		],
 	};
 
 	const ports = new Set(routes.map(({ port }) => port));
@@ -213,7 +225,10 @@ function groupSections(labels: Settings, kind: string): ReadonlyMap<string, Sett
  * Finds misspelt labels such as `traefik.http.router.a.middlewares`, and returns a function that looks up the resulting
  * problem for a router.
  */
-function findStrayLabels(labels: Settings, routers: ReadonlyMap<string, Settings>): (router: string) => string | undefined {
+function findStrayLabels(
+	labels: Settings,
+	routers: ReadonlyMap<string, Settings>,
+): (router: string) => string | undefined {
 	const problems = new Map<string | undefined, string>();
 	for (const label of labels.keys()) {
 		const [, kind, , key = label] = sectionLabel.exec(label) ?? [];

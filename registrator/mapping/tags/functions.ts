@@ -13,7 +13,10 @@ export function tagFunctions(getDocument: (url: string) => Uint8Array): Template
 	return new Map([
 		["strSlice", goFunc("func(string, ...int) string", strSlice)],
 		["sIndex", goFunc("func(int, []string) string", (index: number, list: readonly string[]) => list[index] ?? "")],
-		["mIndex", goFunc("func(string, map[string]string) string", (key: string, map: StringMap) => lookUpString(map, key))],
+		[
+			"mIndex",
+			goFunc("func(string, map[string]string) string", (key: string, map: StringMap) => lookUpString(map, key)),
+		],
 		["toUpper", goFunc("func(string) string", (text: string) => text.toUpperCase())],
 		["toLower", goFunc("func(string) string", (text: string) => text.toLowerCase())],
 		["replace", goFunc("func(int, string, string, string) string", replace)],

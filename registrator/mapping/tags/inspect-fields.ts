@@ -121,7 +121,10 @@ export function withKnownFields(inspect: unknown): InspectObject {
 	const hostConfig = withZeroValues(container["HostConfig"], hostConfigFields);
 
 	const networks = Object.fromEntries(
-		Object.entries(asObject(network["Networks"])).map(([name, endpoint]) => [name, withZeroValues(endpoint, endpointFields)]),
+		Object.entries(asObject(network["Networks"])).map(([name, endpoint]) => [
+			name,
+			withZeroValues(endpoint, endpointFields),
+		]),
 	);
 	const main = mainNetwork(networks, String(hostConfig["NetworkMode"]));
 	const restored = bridgeFields.filter((name) => !(name in network)).map((name) => [name, main[name]]);

@@ -92,7 +92,11 @@ function toGoValue(value: unknown, name: string): GoValue {
 	if (mapFields.has(name)) {
 		const entries = Object.entries(value ?? {});
 		const hasOnlyStrings = entries.every(([, element]) => typeof element === "string");
-		return goMap(stringType, hasOnlyStrings ? stringType : anyType, new Map(entries.map(([key, e]) => [key, toGoValue(e, "")])));
+		return goMap(
+			stringType,
+			hasOnlyStrings ? stringType : anyType,
+			new Map(entries.map(([key, e]) => [key, toGoValue(e, "")])),
+		);
 	}
 
 	if (value === null || value === undefined) return null;

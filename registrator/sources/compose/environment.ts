@@ -1,6 +1,6 @@
 import { errorMessage } from "../../../lib/errors.ts";
 import { parseEnvFile } from "./env-file.ts";
-import { invalid, withPathInErrors, type ProjectFiles, type ProjectService } from "./files.ts";
+import { invalid, type ProjectFiles, type ProjectService, withPathInErrors } from "./files.ts";
 import { type Fields, isMap, toList, toPairStrings } from "./merge.ts";
 import type { Lookup } from "./variables.ts";
 
@@ -8,7 +8,11 @@ import type { Lookup } from "./variables.ts";
 const environmentMax = 2 * 1024 * 1024;
 
 /** Returns a lookup that tries `outer` first, then the variables in the files at `paths`. Missing files are skipped. */
-export async function lookupWithEnvFiles(paths: readonly string[], outer: Lookup, files: ProjectFiles): Promise<Lookup> {
+export async function lookupWithEnvFiles(
+	paths: readonly string[],
+	outer: Lookup,
+	files: ProjectFiles,
+): Promise<Lookup> {
 	const own = new Map<string, string>();
 	const lookup: Lookup = (name) => outer(name) ?? own.get(name);
 	for (const path of paths) {

@@ -46,12 +46,16 @@ function checkTopLevelKeys(path: string, document: Fields): void {
 	const [first] = unknown;
 	if (first === undefined) return;
 
-	const isVersion1Format = unknown.some((key) => isMap(document[key]) && ("image" in document[key] || "build" in document[key]));
+	const isVersion1Format = unknown.some(
+		(key) => isMap(document[key]) && ("image" in document[key] || "build" in document[key]),
+	);
 	if (isVersion1Format) throw invalid(`${path}: unknown key "${first}"; put the services under the key "services"`);
 
 	const meant = nearest(first, topLevelKeys);
 	const advice =
-		meant === undefined ? `expected ${topLevelKeys.join(", ")} or a key that begins with x-` : `did you mean "${meant}"?`;
+		meant === undefined
+			? `expected ${topLevelKeys.join(", ")} or a key that begins with x-`
+			: `did you mean "${meant}"?`;
 	throw invalid(`${path}: unknown key "${first}"; ${advice}`);
 }
 

@@ -2,8 +2,8 @@ import { basename, dirname, resolve } from "node:path";
 import { errorMessage } from "../../../lib/errors.ts";
 import { unknownName } from "../../reconcile/types.ts";
 import { lookupWithEnvFiles, withEnvironment } from "./environment.ts";
-import { invalid, withPathInErrors, type ProjectFiles, type ProjectService, readDocuments } from "./files.ts";
-import { type Fields, isMap, toList, mergeService } from "./merge.ts";
+import { invalid, type ProjectFiles, type ProjectService, readDocuments, withPathInErrors } from "./files.ts";
+import { type Fields, isMap, mergeService, toList } from "./merge.ts";
 import { parseTaggedKey } from "./merge-tags.ts";
 import { interpolate, type Lookup } from "./variables.ts";
 
@@ -85,12 +85,18 @@ interface ComposeFile {
 	readonly documents: readonly Fields[];
 }
 
-function loadFiles(paths: readonly string[], loadDocuments: FileContext["loadDocuments"]): Promise<readonly ComposeFile[]> {
+function loadFiles(
+	paths: readonly string[],
+	loadDocuments: FileContext["loadDocuments"],
+): Promise<readonly ComposeFile[]> {
 	return Promise.all(paths.map(async (path) => ({ path, documents: await loadDocuments(path) })));
 }
 
 /** Returns all services of several files; later files override earlier ones. */
-async function collectServices(composeFiles: readonly ComposeFile[], context: FileContext): Promise<ReadonlyMap<string, ProjectService>> {
+async function collectServices(
+	composeFiles: readonly ComposeFile[],
+	context: FileContext,
+): Promise<ReadonlyMap<string, ProjectService>> {
 	const found = new Map<string, ProjectService>();
 	for (const file of composeFiles) {
 		const { path } = file;
@@ -179,7 +185,8 @@ async function resolveService(
 	const { service: base, file } = reference;
 	if (typeof base !== "string") throw invalid("extends: service must be the name of a service");
 	const nextChain = [...chain, link];
-	if (typeof file !== "string") return mergeService(await resolveService(base, services, path, context, nextChain), service);
+	if (typeof file !== "string")
+		return mergeService(await resolveService(base, services, path, context, nextChain), service);
 
 	const basePath = resolve(context.dir, file);
 	const documents = await context.loadDocuments(basePath);
@@ -189,7 +196,11 @@ async function resolveService(
 }
 
 /** Returns the services from `include`. Each entry is a separate project with its own directory and `.env` file. */
-async function includedServices(path: string, document: Fields, context: FileContext): Promise<ReadonlyMap<string, ProjectService>> {
+async function includedServices(
+	path: string,
+	document: Fields,
+	context: FileContext,
+): Promise<ReadonlyMap<string, ProjectService>> {
 	const found = new Map<string, ProjectService>();
 	const { files, lookup, trail, loadDocuments, counts } = context;
 

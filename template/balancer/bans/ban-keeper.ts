@@ -132,7 +132,9 @@ export class BanKeeper {
 			}
 			this.#error = error === undefined || isPersistent ? error : "";
 
-			const expiresSoon = [...this.#wanted.values()].some(({ changesAtMs }) => changesAtMs <= clock.nowMs() + poll.idleMs);
+			const expiresSoon = [...this.#wanted.values()].some(
+				({ changesAtMs }) => changesAtMs <= clock.nowMs() + poll.idleMs,
+			);
 			if (isPersistent) await pause(retryMs, clock, signal);
 			else await activity.pause(poll, signal, expiresSoon || error !== undefined);
 		}

@@ -2,14 +2,14 @@ import { isIP } from "node:net";
 import { orderingText } from "../../../lib/routes/incidents.ts";
 import { acmeDirectories } from "../../config/index.ts";
 import type { Orderer, orderProblem } from "./acme/index.ts";
-import { type Copies, shortHash, type OrderedCertificate } from "./copies.ts";
+import { type Copies, type OrderedCertificate, shortHash } from "./copies.ts";
 import type { ImportedCertificates } from "./imported.ts";
-import { parseHostRecord, isNewerThan, parseOrderLimits } from "./order-records.ts";
+import { isNewerThan, parseHostRecord, parseOrderLimits } from "./order-records.ts";
 import type { KeySharing } from "./shared-key.ts";
 import type { Finding, Source } from "./source.ts";
 import type { Store } from "./store.ts";
 import { storeKeys } from "./store-keys.ts";
-import { domainSubject, coveringDomainSubjects, namesIn } from "./subjects.ts";
+import { coveringDomainSubjects, domainSubject, namesIn } from "./subjects.ts";
 import type { CertificateDependencies, CertificateSettings } from "./types.ts";
 
 export interface AcmeDependencies {

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { errorMessage } from "../../../lib/errors.ts";
-import { asObject, parseObject, asString } from "../../../lib/json/json-object.ts";
+import { asObject, asString, parseObject } from "../../../lib/json/json-object.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { abandonedFileTarget, makeDirs, writeFileAtomic } from "../../../lib/node/index.ts";
 import type { HostCertificate } from "./types.ts";

@@ -1,5 +1,5 @@
 import { X509Certificate } from "node:crypto";
-import { asNumber, parseObject, asString } from "../../../lib/json/json-object.ts";
+import { asNumber, asString, parseObject } from "../../../lib/json/json-object.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { wildcardForHost } from "../../../lib/routes/index.ts";
 import { Copies, shortHash } from "./copies.ts";

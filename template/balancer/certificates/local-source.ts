@@ -3,7 +3,7 @@ import { inSlices } from "../../../lib/async/in-slices.ts";
 import type { Steps } from "../../../lib/async/steps.ts";
 import type { Copies, SharedKey } from "./copies.ts";
 import type { LocalCa } from "./local-ca.ts";
-import { type KeySharing, ensureSharedKey } from "./shared-key.ts";
+import { ensureSharedKey, type KeySharing } from "./shared-key.ts";
 import type { Finding, Source } from "./source.ts";
 import { storeKeys } from "./store-keys.ts";
 import type { CertificateDependencies, HostCertificate } from "./types.ts";

@@ -1,4 +1,4 @@
-import { type JsonObject, asList, asNumber, asObject, asString } from "../../../lib/json/json-object.ts";
+import { asList, asNumber, asObject, asString, type JsonObject } from "../../../lib/json/json-object.ts";
 import type { OrderedCertificate } from "./copies.ts";
 
 /** Describes a stored certificate. */

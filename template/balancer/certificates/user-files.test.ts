@@ -102,16 +102,19 @@ test("keeps a pair while it is half replaced or the directory is gone, and forge
 		pem,
 		expect.stringContaining("no private key in the directory matches"),
 	]);
+
 	await save({ "a.key": next.key });
 	expect([served(), dir.find("shop.example.com", nowMs).problem]).toEqual([next.pem, undefined]);
 	await save({ "a.crt": "" });
 	expect(served()).toBe(next.pem);
+
 	rmSync(path, { recursive: true });
 	await dir.scan();
 	expect([served(), dir.problem]).toEqual([
 		next.pem,
 		expect.stringContaining("cannot read the -certificates directory"),
 	]);
+
 	await save({ README: "" });
 	expect([served(), dir.problem]).toEqual([undefined, undefined]);
 });
@@ -171,10 +174,12 @@ test("a balancer has nothing before its start, and reports a file that has expir
 		log: silentLogger,
 		onChange() {},
 	});
+
 	certificates.want(new Set(["shop.example.com"]));
 	expect(certificates.state()).toEqual({ certificates: new Map(), problems: new Map(), thumbprint: undefined });
 	await certificates.start();
 	void certificates.run(new AbortController().signal);
+
 	const { problems, certificates: found } = certificates.state();
 	await certificates.close();
 	client.close();

@@ -2,7 +2,7 @@ import { createPublicKey, type KeyObject, type X509Certificate } from "node:cryp
 import { dirname } from "node:path";
 import type { Steps } from "../../../lib/async/steps.ts";
 import { errorMessage } from "../../../lib/errors.ts";
-import { certificateNames, opensslRejection, formatPemPair } from "./pair.ts";
+import { certificateNames, formatPemPair, opensslRejection } from "./pair.ts";
 import type { PemFile } from "./pem-file.ts";
 import type { HostCertificate } from "./types.ts";
 

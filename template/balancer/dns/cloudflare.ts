@@ -1,7 +1,14 @@
 import { domainToASCII } from "node:url";
 import { parseRetryAfter } from "../../../lib/fetch/exchange.ts";
-import { type JsonObject, asList, asNumber, asObject, parseObject, asString } from "../../../lib/json/json-object.ts";
-import { type HostChange, type HostProvider, hostsFromZoneEntries, isAddress, isHostType, type ZoneEntry } from "./host-records.ts";
+import { asList, asNumber, asObject, asString, type JsonObject, parseObject } from "../../../lib/json/json-object.ts";
+import {
+	type HostChange,
+	type HostProvider,
+	hostsFromZoneEntries,
+	isAddress,
+	isHostType,
+	type ZoneEntry,
+} from "./host-records.ts";
 import { allPages, cachedBriefly, request } from "./http-api.ts";
 import { fromZoneText, plainName, type RecordType, toZoneText } from "./message.ts";
 import { publicServer } from "./name-servers.ts";
@@ -65,14 +72,22 @@ export function cloudflare(deps: ProviderDependencies): DnsProvider & HostProvid
 			await callApi({ method: "POST", path: `${recordsPath(zone)}/batch`, body }, deps);
 		},
 		async add(zone, record) {
-			const body = JSON.stringify({ name: record.name, type: record.type, content: toZoneText(record), ttl: ttlSeconds });
+			const body = JSON.stringify({
+				name: record.name,
+				type: record.type,
+				content: toZoneText(record),
+				ttl: ttlSeconds,
+			});
 			await callApi({ method: "POST", path: recordsPath(zone), body, harmless: existsCodes }, deps);
 			const addedMs = clock.monotonicMs();
 			return { hasPropagated: async () => clock.monotonicMs() >= addedMs + propagationMs };
 		},
 		async remove(zone, { name, type, value }) {
 			for (const { id } of (await listRecords(zone, name, type)).filter((each) => each.value === value))
-				await callApi({ method: "DELETE", path: `${recordsPath(zone)}/${encodeURIComponent(id)}`, harmless: goneCodes }, deps);
+				await callApi(
+					{ method: "DELETE", path: `${recordsPath(zone)}/${encodeURIComponent(id)}`, harmless: goneCodes },
+					deps,
+				);
 		},
 	};
 }
@@ -162,7 +177,10 @@ async function callApi({ method, path, body, harmless = [] }: Call, deps: Provid
 	const reasons = errors.map(({ message, code }) => `${asString(message)} (${asNumber(code)})`);
 	const text = `the API returned ${status}: ${reasons.join(", ") || "no result and no reason"}`;
 	if (status === 429)
-		throw new DnsError(text, parseRetryAfter(reply, clock.nowMs(), 12 * rateLimitWindowMs) ?? clock.nowMs() + rateLimitWindowMs);
+		throw new DnsError(
+			text,
+			parseRetryAfter(reply, clock.nowMs(), 12 * rateLimitWindowMs) ?? clock.nowMs() + rateLimitWindowMs,
+		);
 	if (status >= 500) throw outageError(text, clock);
 	if (errors.some(({ code }) => code === malformedCode))
 		throw new DnsError(

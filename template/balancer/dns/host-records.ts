@@ -68,7 +68,11 @@ export interface ZoneEntry {
 }
 
 /** Implements `readHosts` for providers that list whole zones. */
-export function hostsFromZoneEntries(zone: Zone, entries: readonly ZoneEntry[], names: readonly string[]): readonly HostRecords[] {
+export function hostsFromZoneEntries(
+	zone: Zone,
+	entries: readonly ZoneEntry[],
+	names: readonly string[],
+): readonly HostRecords[] {
 	const byName = new Map<string, ZoneEntry[]>();
 	for (const entry of entries) byName.set(entry.name, [...(byName.get(entry.name) ?? []), entry]);
 	const entriesAt = (name: string) => byName.get(name) ?? [];
@@ -91,7 +95,9 @@ export function hostsFromZoneEntries(zone: Zone, entries: readonly ZoneEntry[], 
 			...entriesAt(name).filter(({ type }) => type !== "TXT"),
 			...entriesAt(markName(name)).filter(({ type }) => type === "TXT"),
 		];
-		const obstacle = withParents(name).some(isDelegated) ? delegatedObstacle : own.find((each) => each.obstacle)?.obstacle;
+		const obstacle = withParents(name).some(isDelegated)
+			? delegatedObstacle
+			: own.find((each) => each.obstacle)?.obstacle;
 		return {
 			name,
 			records: own.flatMap(({ records }) => records),

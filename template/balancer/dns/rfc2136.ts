@@ -4,8 +4,8 @@ import {
 	type DnsRecord,
 	type DnsReply,
 	decodeReply,
-	encodeQuestion,
 	encodeNameNotInUseCheck,
+	encodeQuestion,
 	encodeUpdate,
 	isConclusive,
 	plainName,
@@ -55,7 +55,10 @@ export function rfc2136(deps: ProviderDependencies): DnsProvider & HostProvider 
 		const all = [...remove, ...add];
 		const types = [...new Set(all.map(({ type }) => type))].join(", ");
 		if (reply.code !== "NOERROR")
-			throw rejectionError(reply, `the update of ${all.at(-1)?.name}; check that the key may change its ${types} records`);
+			throw rejectionError(
+				reply,
+				`the update of ${all.at(-1)?.name}; check that the key may change its ${types} records`,
+			);
 	}
 
 	return {

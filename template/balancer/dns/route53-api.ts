@@ -36,7 +36,10 @@ export async function callRoute53(
 		region: "us-east-1",
 		body: body ?? "",
 	};
-	const signed = aws4.sign({ ...unsigned, headers: { "Content-Type": "application/xml" } }, await resolveCredentials(deps));
+	const signed = aws4.sign(
+		{ ...unsigned, headers: { "Content-Type": "application/xml" } },
+		await resolveCredentials(deps),
+	);
 
 	for (let attempt = 0; ; attempt++) {
 		const { status, text } = await request(

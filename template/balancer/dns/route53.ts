@@ -1,9 +1,22 @@
 import { InOrder } from "../../../lib/async/in-order.ts";
-import { type HostChange, type HostProvider, hostsFromZoneEntries, isHostType, type ZoneEntry } from "./host-records.ts";
+import {
+	type HostChange,
+	type HostProvider,
+	hostsFromZoneEntries,
+	isHostType,
+	type ZoneEntry,
+} from "./host-records.ts";
 import { allPages, cachedBriefly } from "./http-api.ts";
 import { type DnsRecord, fromZoneText, plainName, type RecordType, toZoneText } from "./message.ts";
 import { publicServer } from "./name-servers.ts";
-import { DnsError, type DnsProvider, innermostZones, type ProviderDependencies, ttlSeconds, type Zone } from "./provider.ts";
+import {
+	DnsError,
+	type DnsProvider,
+	innermostZones,
+	type ProviderDependencies,
+	ttlSeconds,
+	type Zone,
+} from "./provider.ts";
 import { callRoute53, findElements, RejectedChangeError, textElement, textIn, type Xml } from "./route53-api.ts";
 
 const attemptsMax = 3;
@@ -29,7 +42,8 @@ export function route53(deps: ProviderDependencies): DnsProvider & HostProvider 
 	return {
 		async findZone(name) {
 			const [zone, duplicate] = innermostZones(await zones(), name);
-			if (duplicate !== undefined) throw new DnsError(`several public zones are named ${duplicate.name}; set AWS_HOSTED_ZONE_ID`);
+			if (duplicate !== undefined)
+				throw new DnsError(`several public zones are named ${duplicate.name}; set AWS_HOSTED_ZONE_ID`);
 			return zone && { ...zone, servers: (await zone.servers()).map((each) => publicServer(each, deps)) };
 		},
 		list: ({ id }, name, type) => list(id, name, type),
@@ -97,7 +111,10 @@ function hasAliasOrPolicy(set: Xml): boolean {
 }
 
 function parseRecordSet(set: Xml) {
-	return { ttl: requiredText(set, "TTL"), texts: findElements(set, "ResourceRecord").map((each) => requiredText(each, "Value")) };
+	return {
+		ttl: requiredText(set, "TTL"),
+		texts: findElements(set, "ResourceRecord").map((each) => requiredText(each, "Value")),
+	};
 }
 
 /**
@@ -119,7 +136,9 @@ async function changeRecord(
 		if (exists === isWanted) return undefined;
 
 		const head = formatSetHead(record, ttl);
-		const steps = formatStep("DELETE", head, texts) + formatStep("CREATE", head, isWanted ? [...others, toZoneText(record)] : others);
+		const steps =
+			formatStep("DELETE", head, texts) +
+			formatStep("CREATE", head, isWanted ? [...others, toZoneText(record)] : others);
 		try {
 			return await sendSteps(id, steps, deps);
 		} catch (error) {
@@ -178,7 +197,9 @@ function formatHostSteps({ host, remove, add }: HostChange): string {
 /** Returns the ID of the change. */
 async function sendSteps(id: string, steps: string, deps: ProviderDependencies): Promise<string> {
 	const batch = `<ChangeBatch><Changes>${steps}</Changes></ChangeBatch>`;
-	return parseId(requiredText(await callRoute53(deps, "ChangeResourceRecordSets", `hostedzone/${id}/rrset/`, batch), "Id"));
+	return parseId(
+		requiredText(await callRoute53(deps, "ChangeResourceRecordSets", `hostedzone/${id}/rrset/`, batch), "Id"),
+	);
 }
 
 function formatSetHead({ name, type }: DnsRecord, ttl: string): string {

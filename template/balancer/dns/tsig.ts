@@ -85,13 +85,19 @@ function lastAdditionalAt(message: Buffer): number | undefined {
 	return at;
 }
 
-function computeMac({ name, algorithm, secret }: TsigKey, message: readonly Buffer[], fields: readonly Buffer[]): Buffer {
+function computeMac(
+	{ name, algorithm, secret }: TsigKey,
+	message: readonly Buffer[],
+	fields: readonly Buffer[],
+): Buffer {
 	const signed = Buffer.concat([...message, wireName(name), classAndTtl, wireName(algorithm), ...fields]);
 	return createHmac(algorithm.replace("hmac-", ""), secret).update(signed).digest();
 }
 
 function wireName(name: string): Buffer {
-	return Buffer.concat([...name.split("."), ""].flatMap((label) => [encodeInteger(label.length, 1), Buffer.from(label)]));
+	return Buffer.concat(
+		[...name.split("."), ""].flatMap((label) => [encodeInteger(label.length, 1), Buffer.from(label)]),
+	);
 }
 
 function withLength(bytes: Buffer): Buffer {

@@ -83,7 +83,10 @@ export class PeerWatch {
 		const openPortAdvice = `if disco runs on ${node}, open the port there: ufw allow from ${own.address ?? "ADDRESS"} to any port ${port} proto tcp`;
 		const [reason, Advice] = {
 			silent: ["no response", openPortAdvice] as const,
-			closed: ["the connection was refused", `if ${node} has just started, wait; otherwise, ${openPortAdvice}`] as const,
+			closed: [
+				"the connection was refused",
+				`if ${node} has just started, wait; otherwise, ${openPortAdvice}`,
+			] as const,
 			refused: [
 				"the peer does not accept this balancer",
 				`check the log of ${node}, which may be cut off from the cluster`,

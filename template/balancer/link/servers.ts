@@ -1,5 +1,5 @@
 import { hash } from "node:crypto";
-import { selectInstances, type Server } from "../../haproxy/index.ts";
+import { type Server, selectInstances } from "../../haproxy/index.ts";
 import { grpcServer } from "../options/grpc-servers.ts";
 import { serverLines } from "../options/protocol.ts";
 import type { RouteInstance } from "../routes/instance.ts";

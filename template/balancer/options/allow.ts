@@ -3,7 +3,7 @@ import { quoteShort } from "../../../lib/text/index.ts";
 import { sliceOf, stringType, structType } from "../../gotmpl/index.ts";
 import template from "./allow.ctmpl";
 import type { RouteOption } from "./option.ts";
-import { union, invalid, parseList } from "./values.ts";
+import { invalid, parseList, union } from "./values.ts";
 
 /**
  * This name is matched against the connection's peer address, because a client behind a trusted proxy is known by its

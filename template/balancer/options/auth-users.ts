@@ -67,7 +67,9 @@ export function isHtpasswdHash(hash: string): boolean {
 /** Returns whether a hash is valid, but so slow that the balancer verifies it instead of HAProxy. */
 export function isSlowHash(hash: string): boolean {
 	const [, rounds, cost] = hashPattern.exec(hash) ?? [];
-	return (Number(rounds) > fastLimits.shaRounds || Number(cost) > fastLimits.bcryptCost) && hashProblem(hash) === undefined;
+	return (
+		(Number(rounds) > fastLimits.shaRounds || Number(cost) > fastLimits.bcryptCost) && hashProblem(hash) === undefined
+	);
 }
 
 export function slowHashesIn(lists: Iterable<UserList>): readonly string[] {

@@ -3,7 +3,7 @@ import { sliceOf } from "../../gotmpl/index.ts";
 import template from "./auth.ctmpl";
 import { isHtpasswdHash } from "./auth-users.ts";
 import type { RouteOption } from "./option.ts";
-import { union, namedValues, parseName } from "./values.ts";
+import { namedValues, parseName, union } from "./values.ts";
 
 /** A user must be in every one of these lists, with the same password. */
 export const auth: RouteOption<readonly string[]> = {
@@ -31,7 +31,12 @@ export const auth: RouteOption<readonly string[]> = {
 		});
 		const [Users = [], ...MoreUsers] = lists.map((list) => list.filter(({ Value }) => !isHtpasswdHash(Value)));
 		const htpasswdLists = lists.map((list) => list.filter(({ Value }) => isHtpasswdHash(Value)));
-		return { Auth: names?.[0] ?? "", Users, MoreUsers, HtpasswdUsers: htpasswdLists.flat().length > 0 ? htpasswdLists : [] };
+		return {
+			Auth: names?.[0] ?? "",
+			Users,
+			MoreUsers,
+			HtpasswdUsers: htpasswdLists.flat().length > 0 ? htpasswdLists : [],
+		};
 	},
 	types: { Users: namedValues, MoreUsers: sliceOf(namedValues), HtpasswdUsers: sliceOf(namedValues) },
 	template,

@@ -17,5 +17,7 @@ test.each(["", "0", "-1", "1,5MB", "2TB", "1e3", "MB", "1MB\nallow all"])("%j cl
 });
 
 test("a template that was ejected without the option does not serve its routes", () => {
-	expect(adaptClaimsToTemplate("{{ .Allow }}", "{{ .BodyMax }}")(claims("1MB"))[0]?.problem).toContain("needs .BodyMax");
+	expect(adaptClaimsToTemplate("{{ .Allow }}", "{{ .BodyMax }}")(claims("1MB"))[0]?.problem).toContain(
+		"needs .BodyMax",
+	);
 });

@@ -1,6 +1,6 @@
 import template from "./except.ctmpl";
 import type { RouteOption } from "./option.ts";
-import { union, parseList, plainPath, wrongValue } from "./values.ts";
+import { parseList, plainPath, union, wrongValue } from "./values.ts";
 
 export const except: RouteOption<readonly string[]> = {
 	label: "EXCEPT",

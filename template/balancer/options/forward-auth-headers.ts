@@ -1,5 +1,5 @@
 import type { RouteOption } from "./option.ts";
-import { union, framingHeaders, invalid, parseList, wrongValue } from "./values.ts";
+import { framingHeaders, invalid, parseList, union, wrongValue } from "./values.ts";
 
 const headersMax = 50;
 /** The balancer sets these headers on every request. */

@@ -1,6 +1,6 @@
 import template from "./forward-auth.ctmpl";
 import type { RouteOption } from "./option.ts";
-import { union, namedValues, plainPath, wrongValue } from "./values.ts";
+import { namedValues, plainPath, union, wrongValue } from "./values.ts";
 
 interface AuthEndpoint {
 	readonly service: string;

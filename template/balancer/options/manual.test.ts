@@ -16,12 +16,14 @@ test("docs/reference/routes.md has the table of options; npm run golden writes i
 		const responses = [worksWithTcp, withNginx].map((works) => (works ? "yes" : "no"));
 		return `| \`ROUTE_${label}\` | \`${example}\` | ${meaning} | ${responses.join(" | ")} |\n`;
 	});
+
 	const table = [
 		"| option | example | meaning | with `tcp://`, `tls://` | with nginx |\n|---|---|---|---|---|\n",
 		...rows,
 	];
 	const page = readFileSync("docs/reference/routes.md", "utf8");
 	const place = /(?<=manual\.test\.ts writes this table\. -->\n)(?:\|.*\n)+/;
+
 	expect(page).toMatch(place);
 	await expect(page.replace(place, () => table.join(""))).toMatchFileSnapshot(resolve("docs/reference/routes.md"));
 });

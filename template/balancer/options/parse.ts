@@ -33,7 +33,9 @@ export function parseOptions({ options: labels, prefix }: Pick<RouteLabels, "opt
 		if (read === undefined || (label.endsWith("*") && !/^[a-z0-9][a-z0-9-]*$/.test(wildcardPart))) {
 			const known = allOptions.flatMap((option) => option.label?.toLowerCase() ?? []);
 			const suggestion = nearest(name, known);
-			throw invalid(`${fullLabel(name)} is not an option${suggestion === undefined ? "" : `; did you mean ${fullLabel(suggestion)}?`}`);
+			throw invalid(
+				`${fullLabel(name)} is not an option${suggestion === undefined ? "" : `; did you mean ${fullLabel(suggestion)}?`}`,
+			);
 		}
 
 		try {

@@ -12,6 +12,7 @@ export const redirectFrom: RouteOption<readonly string[]> = {
 /** Reads a host, which may be written as a URL. */
 function readHost(text: string): string {
 	const { scheme, host, path } = parseRouteAddress(text);
-	if (!scheme.startsWith("http") || path !== "") throw wrongValue("a list of hosts without paths, such as www.example.com");
+	if (!scheme.startsWith("http") || path !== "")
+		throw wrongValue("a list of hosts without paths, such as www.example.com");
 	return host;
 }

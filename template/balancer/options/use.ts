@@ -1,6 +1,6 @@
 import type { RouteOption } from "./option.ts";
 import template from "./use.ctmpl";
-import { union, parseList, parseName } from "./values.ts";
+import { parseList, parseName, union } from "./values.ts";
 
 export const use: RouteOption<readonly string[]> = {
 	label: "USE",

@@ -1,7 +1,7 @@
 import { hash } from "node:crypto";
 import { crc32 } from "../../../lib/checksum/index.ts";
-import { selectInstances, type Server, takesRequests } from "../../haproxy/index.ts";
-import { withLinkAddress, isLinked, type LinkProtocol, linkProtocol, linkServerOptions } from "../link/servers.ts";
+import { type Server, selectInstances, takesRequests } from "../../haproxy/index.ts";
+import { isLinked, type LinkProtocol, linkProtocol, linkServerOptions, withLinkAddress } from "../link/servers.ts";
 import { grpcServer } from "../options/grpc-servers.ts";
 import { optionsIn, type RouteOptions } from "../options/list.ts";
 import type { OptionContext } from "../options/option.ts";

@@ -55,7 +55,9 @@ export function builtInTemplate({ kind, byName, namesOnly }: RoutesConfig): stri
 	const fillPlaceholders = (text: string): string =>
 		text.replace(/^\{\{- template ("(?:haproxy|nginx) [a-z ]+") \. \}\}\r?\n/gm, (_, placeholder: string) => {
 			const matching = definitions.filter((definition) => definition.startsWith(placeholder));
-			return fillPlaceholders(matching.map((lines) => lines.slice(lines.indexOf("\n") + 1, lines.lastIndexOf("{{- end }}"))).join(""));
+			return fillPlaceholders(
+				matching.map((lines) => lines.slice(lines.indexOf("\n") + 1, lines.lastIndexOf("{{- end }}"))).join(""),
+			);
 		});
 	return fillPlaceholders(builtIns[kind].template);
 }

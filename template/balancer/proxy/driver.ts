@@ -1,7 +1,7 @@
-import { logEvents } from "../../../lib/tools/log-events.ts";
 import { pause } from "../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import { HaproxyMaster, isNotListening } from "../../../lib/haproxy/index.ts";
+import { logEvents } from "../../../lib/tools/log-events.ts";
 import type { RoutesConfig } from "../../config/index.ts";
 import { createTarget, otherServers, RuntimeMap, type Target, type TargetStatus } from "../../haproxy/index.ts";
 import { BackendGoals } from "./backend-goals.ts";
@@ -223,7 +223,8 @@ export class RouteDriver {
 			// `known` entries are deleted first, so that the next container at that address waits instead of being rejected.
 			const obsolete = [...this.#map.entries.keys()].filter((key) => !entries.has(key));
 			const rank = (key: string) => (this.#map.entries.get(key) === "known" ? 0 : 1);
-			for (const key of obsolete.sort((a, b) => rank(a) - rank(b))) await this.#applyClosing(() => this.#map.delete(key));
+			for (const key of obsolete.sort((a, b) => rank(a) - rank(b)))
+				await this.#applyClosing(() => this.#map.delete(key));
 		});
 
 		// Add no servers yet. In the new process, they could be reached by a path that was closed only in the previous

@@ -19,7 +19,9 @@ export function withEjections(servers: readonly Server[], ejected: Ejected | und
 	if (ejected === undefined) return servers;
 
 	const active = servers.filter(takesRequests);
-	const excluded = active.filter(({ name }) => ejected.has(serverNameSuffix(name))).slice(0, Math.floor(active.length / 2));
+	const excluded = active
+		.filter(({ name }) => ejected.has(serverNameSuffix(name)))
+		.slice(0, Math.floor(active.length / 2));
 	return servers.map((server) => (excluded.includes(server) ? { ...server, state: "maint" } : server));
 }
 

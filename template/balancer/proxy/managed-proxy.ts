@@ -9,7 +9,7 @@ import type { ProxyDependencies } from "./dependencies.ts";
 import { RouteDriver } from "./driver.ts";
 import type { ProxyFiles } from "./files.ts";
 import { type BoundPorts, boundPorts, newPortProblem } from "./new-ports.ts";
-import { withRepair, PartialCheck, type PartialFailure } from "./partial-check.ts";
+import { PartialCheck, type PartialFailure, withRepair } from "./partial-check.ts";
 import { type Publication, RoutePublisher } from "./publisher.ts";
 
 /** The state that HAProxy or nginx should have. */

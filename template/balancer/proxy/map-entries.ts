@@ -48,7 +48,8 @@ export function mapEntries(snapshot: Snapshot, loaded: LoadedState, ports: Publi
 		}
 	}
 
-	for (const route of table.routes.values()) if (route.address.wholePath !== undefined) coverTrailingSlash(route, entries);
+	for (const route of table.routes.values())
+		if (route.address.wholePath !== undefined) coverTrailingSlash(route, entries);
 
 	if (inside !== undefined) addCallerEntries(entries, inside.access);
 	for (const name of link?.members ?? []) entries.set(`peer://${name}/`, "member");
@@ -84,7 +85,12 @@ function coverTrailingSlash({ address, options, isAvailable }: Route, entries: M
 	}
 }
 
-function entryValue(route: Route, wanted: string | undefined, loaded: LoadedState, ports: PublicPorts): string | undefined {
+function entryValue(
+	route: Route,
+	wanted: string | undefined,
+	loaded: LoadedState,
+	ports: PublicPorts,
+): string | undefined {
 	const { key, address, number, redirectTo } = route;
 	const isHttp = address.scheme === "http" || address.scheme === "https";
 	const refusal = isHttp ? "unavailable" : "closed";

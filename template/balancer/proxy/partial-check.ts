@@ -134,7 +134,10 @@ export function withRepair(template: Template, repair: (text: string) => Promise
 	};
 }
 
-function parseBlock([, head = "", name = "", backend, fallback = "", body = ""]: readonly (string | undefined)[]): Block {
+function parseBlock([, head = "", name = "", backend, fallback = "", body = ""]: readonly (
+	| string
+	| undefined
+)[]): Block {
 	return { head, name, backend, fallback: fallback.trim(), body, failure: failurePattern.exec(body)?.[1] };
 }
 

@@ -1,11 +1,11 @@
 import type { CertificateState } from "../certificates/index.ts";
 import type { InternalNamesState } from "../inside/inside.ts";
 import type { LinkState } from "../link/link.ts";
-import { type Deliveries, buildDeliveries } from "../link/servers.ts";
+import { buildDeliveries, type Deliveries } from "../link/servers.ts";
 import type { OptionContext } from "../options/option.ts";
 import type { RouteInstance } from "../routes/instance.ts";
 import type { Route, RouteRecords, RouteTable } from "../routes/types.ts";
-import { buildBackend, type RouteBackend, buildServers, spareName } from "./backends.ts";
+import { buildBackend, buildServers, type RouteBackend, spareName } from "./backends.ts";
 import type { Ejected } from "./ejected-servers.ts";
 
 /** The complete desired state of the balancer at one moment. */

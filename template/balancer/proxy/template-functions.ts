@@ -13,7 +13,8 @@ const plainTypes: Types = { string: go.stringType, number: go.intType, boolean: 
  * type.
  */
 function inferStructType(name: string, record: object, overrides: Types = {}) {
-	const fieldType = (key: string, value: unknown) => overrides[key] ?? plainTypes[typeof value] ?? go.sliceOf(go.stringType);
+	const fieldType = (key: string, value: unknown) =>
+		overrides[key] ?? plainTypes[typeof value] ?? go.sliceOf(go.stringType);
 	return go.structType(name, Object.fromEntries(Object.entries(record).map((each) => [each[0], fieldType(...each)])));
 }
 
@@ -22,7 +23,13 @@ const route = inferStructType("routes.Route", routeRecord({ name: "", servers: [
 	Servers: go.sliceOf(inferStructType("routes.Server", { Name: "", Address: "", Port: 0, Weight: 0 })),
 });
 
-const certificate = inferStructType("routes.Certificate", { Host: "", File: "", Source: "", NotAfter: "", Checksum: "" });
+const certificate = inferStructType("routes.Certificate", {
+	Host: "",
+	File: "",
+	Source: "",
+	NotAfter: "",
+	Checksum: "",
+});
 
 const host = go.structType("routes.Host", {
 	Name: go.stringType,

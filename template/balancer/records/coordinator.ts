@@ -112,7 +112,10 @@ export class RecordCoordinator {
 		const ledger = { ...previous, ...change(previous) };
 		const text = JSON.stringify(ledger);
 
-		if (text === stored || (await kv.put(recordKeys.ledger, text, { ...this.#callOptions, cas: pair?.ModifyIndex ?? 0 })))
+		if (
+			text === stored ||
+			(await kv.put(recordKeys.ledger, text, { ...this.#callOptions, cas: pair?.ModifyIndex ?? 0 }))
+		)
 			return ledger;
 		throw lockLost();
 	}

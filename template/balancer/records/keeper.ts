@@ -8,7 +8,7 @@ import { openProvider } from "../dns/providers.ts";
 import { ProviderVariables } from "../dns/variables.ts";
 import type { RouteTable } from "../routes/types.ts";
 import { AddressChoice } from "./address-choice.ts";
-import { RecordCoordinator, type CoordinatorView } from "./coordinator.ts";
+import { type CoordinatorView, RecordCoordinator } from "./coordinator.ts";
 import { requiredNames } from "./names.ts";
 import { ownAddresses } from "./own-addresses.ts";
 import { type Goal, RecordWriter, type WriterDependencies } from "./writer.ts";
@@ -73,7 +73,8 @@ export class RecordKeeper {
 		this.#settings = settings;
 		this.#deps = deps;
 		this.#coordinator = new RecordCoordinator(client, clock, signal);
-		this.#newWriter = () => new RecordWriter({ ...deps, provider, coordinator: this.#coordinator, domains: settings.domains });
+		this.#newWriter = () =>
+			new RecordWriter({ ...deps, provider, coordinator: this.#coordinator, domains: settings.domains });
 	}
 
 	get problems(): readonly ToolProblem[] {

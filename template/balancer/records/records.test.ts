@@ -15,6 +15,7 @@ const words = (text: string) => text.split(" ").filter(Boolean);
 test("an address leaves after 15 s and returns after 30 s, and the last one stays", () => {
 	const choice = new AddressChoice();
 	let ledger = { Addresses: words(""), Known: words("") };
+
 	const at = (seconds: number, serving: string, leaving = "") => {
 		const Addresses = [...choice.next({ serving: words(serving), leaving: words(leaving) }, ledger, seconds * 1_000)];
 		ledger = { Addresses, Known: [...ledger.Known, ...Addresses] };

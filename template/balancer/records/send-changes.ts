@@ -1,5 +1,5 @@
 import { type Clock, pause } from "../../../lib/env/index.ts";
-import { splitIntoBatches, type HostChange } from "../dns/host-records.ts";
+import { type HostChange, splitIntoBatches } from "../dns/host-records.ts";
 import { DnsError } from "../dns/provider.ts";
 
 /** Route 53 allows five requests per second, and Cloudflare four on average. */

@@ -158,7 +158,9 @@ export class RecordWriter {
 			await coordinator.confirm();
 			await provider.changeHosts(zone, batch);
 			for (const { host, add, remove } of batch)
-				log.info(`changed the DNS records of ${host.name}: added ${formatRecords(add)}; removed ${formatRecords(remove)}`);
+				log.info(
+					`changed the DNS records of ${host.name}: added ${formatRecords(add)}; removed ${formatRecords(remove)}`,
+				);
 		};
 		const refused = await sendChanges(plans.filter(hasRoom), send, this.#deps);
 

@@ -81,7 +81,14 @@ export class RouteObserver {
 		const sources = [snapshot, outage, partialFailures, driver?.version, traffic.version];
 		if (this.#cache?.sources.every((source, at) => source === sources[at])) return this.#cache.reports;
 
-		const observations = { traffic, reachability: this.reachability, driver, outage, partialFailures, nowMs: clock.nowMs() };
+		const observations = {
+			traffic,
+			reachability: this.reachability,
+			driver,
+			outage,
+			partialFailures,
+			nowMs: clock.nowMs(),
+		};
 		this.#cache = { sources, reports: this.#dates.update(routeReports(snapshot, observations), observations.nowMs) };
 		return this.#cache.reports;
 	}

@@ -3,7 +3,7 @@ import { containerKey } from "../../../lib/catalog/container-instances.ts";
 import { shortInstanceName } from "../../../lib/catalog/instance-name.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
 import { compareRoutes, routeAddressText, routeKeys } from "../../../lib/routes/index.ts";
-import { endpointText, selectInstances, type Server, takesRequests } from "../../haproxy/index.ts";
+import { endpointText, type Server, selectInstances, takesRequests } from "../../haproxy/index.ts";
 import { optionsIn } from "../options/list.ts";
 import { serverSuffix } from "../proxy/backends.ts";
 import type { RouteDriver } from "../proxy/driver.ts";
@@ -215,7 +215,11 @@ export function sharedPartialProblems(failures: readonly PartialFailure[]): read
 	});
 }
 
-function forwardAuthFinding(service: string, { backends, table }: Snapshot, observed: Observations): readonly Finding[] {
+function forwardAuthFinding(
+	service: string,
+	{ backends, table }: Snapshot,
+	observed: Observations,
+): readonly Finding[] {
 	const servers = backends.get(table.authServices.get(service) ?? 0)?.backend.servers.filter(takesRequests);
 	if (servers === undefined || servers.some((server) => !observed.reachability.of(server))) return [];
 
@@ -293,7 +297,9 @@ function instanceReport(
 	}
 
 	if (server === undefined) {
-		const [leftOut = "its ROUTE_PROTOCOL differs from that of the newest instance"] = selectInstances([instance]).leftOut;
+		const [leftOut = "its ROUTE_PROTOCOL differs from that of the newest instance"] = selectInstances([
+			instance,
+		]).leftOut;
 		return { ...base, State: "invalid", Problem: leftOut.replace(/^.* is left out: /s, "") };
 	}
 	if (server.state !== "ready" || server.weight === 0) return { ...base, State: "draining", Problem: "" };

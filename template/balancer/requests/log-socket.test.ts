@@ -12,6 +12,7 @@ it.each(["old", "new"] as const)("the %s balancer gets the lines after the other
 	const dir = mkdtempSync(join(tmpdir(), "disco-log-"));
 	onTestFinished(() => rmSync(dir, { recursive: true }));
 	const [path, events] = [join(dir, "requests.sock"), new EventEmitter()];
+
 	const open = async (id: string) => {
 		const socket = new LogSocket({
 			path,
@@ -25,6 +26,7 @@ it.each(["old", "new"] as const)("the %s balancer gets the lines after the other
 		await socket.ensure();
 		return socket;
 	};
+
 	const sockets = { old: await open("old"), new: await open("new") };
 	sockets[survivor === "old" ? "new" : "old"].close();
 	if (survivor === "old") await sockets.old.ensure();

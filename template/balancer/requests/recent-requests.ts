@@ -75,5 +75,6 @@ function addressMatcher(address: string): (request: OwnRequest) => boolean {
 	if (port !== 0) return ({ Host }) => Host === `:${port}`;
 
 	return ({ Host, Path }) =>
-		(Host === host || wildcardForHost(Host) === host) && (path === "" || `${Path.toLowerCase()}/`.startsWith(`${path}/`));
+		(Host === host || wildcardForHost(Host) === host) &&
+		(path === "" || `${Path.toLowerCase()}/`.startsWith(`${path}/`));
 }

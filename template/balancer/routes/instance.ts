@@ -66,7 +66,9 @@ export function routeInstance({ Node: node, Service: service, Checks: all }: Ser
 		CreateIndex: service.CreateIndex,
 		ModifyIndex: service.ModifyIndex,
 		...(withoutAgentFailure.length < checks.length && { WithoutAgent: summarizeChecks(withoutAgentFailure) }),
-		...(checks.some(isStartingCheck) && { OnceStarted: summarizeChecks(checks.filter((each) => !isStartingCheck(each))) }),
+		...(checks.some(isStartingCheck) && {
+			OnceStarted: summarizeChecks(checks.filter((each) => !isStartingCheck(each))),
+		}),
 		...(checks.some(({ Notes }) => Notes === replacementReason) && { IsReplaced: true }),
 		...(checks.length < all.length && { IsUnconfirmed: true }),
 	};

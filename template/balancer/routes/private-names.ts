@@ -15,7 +15,8 @@ for (const range of privateRanges) {
 	privateSubnets.addSubnet(address, Number(bits), address.includes(":") ? "ipv6" : "ipv4");
 }
 
-export const isPrivateAddress = (address: string) => privateSubnets.check(address, address.includes(":") ? "ipv6" : "ipv4");
+export const isPrivateAddress = (address: string) =>
+	privateSubnets.check(address, address.includes(":") ? "ipv6" : "ipv4");
 
 const containerBridge = /^(?:docker\d+$|br-[0-9a-f]{12}$|podman\d+$|cni-podman\d+$)/;
 

@@ -65,7 +65,10 @@ function opensPrivateName({ address, options }: Claim, applied: RouteOptions): b
  */
 export function canServeWith(claim: Claim, applied: RouteOptions): boolean {
 	const forwardingOptions = allOptions.filter(({ changesAccess, refuses }) => changesAccess && refuses === undefined);
-	return isProtectedBy(claim, applied) && forwardingOptions.every(({ key }) => isDeepStrictEqual(claim.options[key], applied[key]));
+	return (
+		isProtectedBy(claim, applied) &&
+		forwardingOptions.every(({ key }) => isDeepStrictEqual(claim.options[key], applied[key]))
+	);
 }
 
 /** Returns a warning if the instances of a route ask for different protection. */

@@ -46,7 +46,9 @@ function withHttps(claims: readonly Claim[]): readonly Claim[] {
 		address?.scheme === "http" && problem === undefined && (options.httpsOnly || options.traefik?.includes("tls"));
 	if (!claims.some(isAffected)) return claims;
 
-	const securePlaces = new Set(claims.flatMap(({ address }) => (address?.scheme === "https" ? placeName(address) : [])));
+	const securePlaces = new Set(
+		claims.flatMap(({ address }) => (address?.scheme === "https" ? placeName(address) : [])),
+	);
 	return claims.flatMap((claim) => {
 		if (claim.address === undefined || !isAffected(claim)) return claim;
 

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { type Claim, parseClaims } from "./labels.ts";
-import { buildTable, backendNumbersByKey } from "./table.ts";
+import { backendNumbersByKey, buildTable } from "./table.ts";
 import { updateTable } from "./table-updates.ts";
 import type { RouteTable } from "./types.ts";
 
@@ -53,6 +53,7 @@ test("an updated table equals one that is built from all claims", () => {
 			undefined,
 		);
 		let last = updated.table;
+
 		for (const [at, { slot, Name, route, labels, passedMs, stored }] of steps.entries()) {
 			const place = {
 				Node: "n",

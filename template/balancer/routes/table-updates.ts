@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Claim } from "./labels.ts";
 import { hostOfPlace, placeName } from "./ownership.ts";
-import { buildTable, backendNumbersByKey, type TableInput } from "./table.ts";
+import { backendNumbersByKey, buildTable, type TableInput } from "./table.ts";
 import type { Owner, Route, RouteTable } from "./types.ts";
 
 /** The input for a table. `numbers` and `backendCount` are used only for the first table. */
@@ -35,7 +35,10 @@ function rebuildAll(input: UpdateInput, last: TableState | undefined): TableStat
 	return { input, table, numbers: backendNumbersByKey(table), unsettled: unsettledPlaces(table) };
 }
 
-function rebuildChanged(input: UpdateInput, { table, numbers: kept, unsettled, input: before }: TableState): TableState {
+function rebuildChanged(
+	input: UpdateInput,
+	{ table, numbers: kept, unsettled, input: before }: TableState,
+): TableState {
 	// Find the affected hosts and their claims.
 	const places = new Set([...unsettled, ...placeNames(changedClaims(before.claims, input.claims))]);
 	for (const place of input.records.owners.keys()) if (!table.owners.has(place)) places.add(place);

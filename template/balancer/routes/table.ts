@@ -5,16 +5,16 @@ import { checkClaim } from "./claim-problem.ts";
 import type { Claim } from "./labels.ts";
 import { BackendNumbers } from "./numbers.ts";
 import {
-	claimsOfOwner,
+	blockingReservation,
 	captureDeparture,
+	chooseOwner,
+	claimsOfOwner,
 	describeRival,
 	holdsUntilMs,
 	hostOfPlace,
 	newcomerTakesOverAtMs,
 	ownedAddress,
-	chooseOwner,
 	placeName,
-	blockingReservation,
 } from "./ownership.ts";
 import { findPrimary, firstPrimary, pinnedPrimary, primaryToRecord } from "./primary.ts";
 import { mergeProtection } from "./protection.ts";
@@ -92,7 +92,8 @@ function decidePlace(name: string, place: Place, input: TableInput, numbers: Bac
 	const { records, nowMs } = input;
 	const recorded = records.owners.get(name);
 	const holder = recorded?.Service ?? previous[0]?.service;
-	const mayKeep = holder !== undefined && blockingReservation(holder, hostOfPlace(name), records.reserved) === undefined;
+	const mayKeep =
+		holder !== undefined && blockingReservation(holder, hostOfPlace(name), records.reserved) === undefined;
 
 	const pinned = mayKeep ? pinnedPrimary(claims, recorded) : undefined;
 	const service =

@@ -2,7 +2,7 @@
 
 import type { RouteAddress } from "../../../lib/routes/index.ts";
 import { isStartPage, routePath } from "../../../lib/routes/router-comparison.ts";
-import { type Router, type RouterMatch, parseRoutersMeta } from "../../../lib/routes/translated-routers.ts";
+import { parseRoutersMeta, type Router, type RouterMatch } from "../../../lib/routes/translated-routers.ts";
 import type { RouteInstance } from "./instance.ts";
 
 interface ClaimedAddress {

@@ -1,7 +1,7 @@
 import { RE2JSException } from "re2js";
 import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import { type RouteAddress, wildcardForHost } from "../../../lib/routes/index.ts";
-import { disabledByRouterText, compareRouters } from "../../../lib/routes/router-comparison.ts";
+import { compareRouters, disabledByRouterText } from "../../../lib/routes/router-comparison.ts";
 import type { Router, RouterMatch } from "../../../lib/routes/translated-routers.ts";
 import { compileRe2 } from "../../../lib/text/re2.ts";
 import { type Claim, withWarning } from "./labels.ts";

@@ -5,7 +5,7 @@ import { EmptyHold } from "../../haproxy/index.ts";
 import { type RouteInstance, routeInstance } from "../routes/instance.ts";
 import { type Claim, parseClaims } from "../routes/labels.ts";
 import { type FollowContext, followQuery } from "./following.ts";
-import { isPermanentRejection, type ListedServices, createServiceListQuery } from "./service-list.ts";
+import { createServiceListQuery, isPermanentRejection, type ListedServices } from "./service-list.ts";
 
 /** How long instances are kept after the agent has lost its data. */
 const emptyHoldMs = 60_000;

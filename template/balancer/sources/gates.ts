@@ -6,8 +6,8 @@ import {
 	deploymentKeysMax,
 	deploymentPrefix,
 	type Gates,
-	parseProgress,
 	parseDeploymentKey,
+	parseProgress,
 } from "../../../lib/catalog/deployments.ts";
 import { GateIndex } from "../routes/deployment-gates.ts";
 import type { RouteInstance } from "../routes/instance.ts";

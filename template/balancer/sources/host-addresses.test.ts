@@ -13,6 +13,7 @@ test("an instance follows the address of its name, and is critical without one",
 		() => async () => address,
 	);
 	const running = hosts.run(() => [instance], { clock, signal: ended.signal });
+
 	expect(hosts.resolved(instance).Status).toBe("critical");
 	for (address of ["10.0.0.1", "10.0.0.1", "10.0.0.2", ""]) {
 		await clock.advanceAsync(10_000);
@@ -20,6 +21,7 @@ test("an instance follows the address of its name, and is critical without one",
 			address ? { Address: address, Status: "passing" } : { Status: "critical" },
 		);
 	}
+
 	expect(changes).toBe(3);
 	ended.abort();
 	await running;

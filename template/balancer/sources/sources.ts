@@ -72,7 +72,10 @@ export class RouteSources {
 
 	constructor(config: RoutesConfig, savedPath: string, deps: Dependencies) {
 		const { readsFabioTags, dataDir } = config;
-		const following = { ...deps, onError: (what: string, message: string | undefined) => this.#updateError(what, message) };
+		const following = {
+			...deps,
+			onError: (what: string, message: string | undefined) => this.#updateError(what, message),
+		};
 
 		this.#deps = deps;
 		this.#savedPath = savedPath;
@@ -160,7 +163,11 @@ export class RouteSources {
 
 	#applyTrust(instance: RouteInstance, mayBeOld: boolean): RouteInstance {
 		return this.#hosts.resolved(
-			applyAddressTrust(this.#gates.apply(instance), { local: this.local, mayBeOld, link: this.#deps.linkTo?.(instance) }),
+			applyAddressTrust(this.#gates.apply(instance), {
+				local: this.local,
+				mayBeOld,
+				link: this.#deps.linkTo?.(instance),
+			}),
 		);
 	}
 

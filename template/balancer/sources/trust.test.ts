@@ -54,12 +54,16 @@ test("only in a file of 0.3.0 do all instances with a registrator's ID count as 
 	const path = join(dir, "routes.json");
 	const instances = [plain, { ...plain, ID: "shop-1" }];
 	const statuses = async () =>
-		(await readSavedRoutes(path))?.instances.map((each) => applyAddressTrust(each, { local: undefined, mayBeOld: true }).Status);
+		(await readSavedRoutes(path))?.instances.map(
+			(each) => applyAddressTrust(each, { local: undefined, mayBeOld: true }).Status,
+		);
+
 	writeFileSync(
 		path,
 		JSON.stringify({ format: 1, backendCount: 1, instances, users: [], reserved: [], owners: [], numbers: [] }),
 	);
 	expect(await statuses()).toEqual(["critical", "passing"]);
+
 	const records = { users: new Map(), sets: new Map(), reserved: new Map(), owners: new Map() };
 	await saveRoutes(path, { instances, records, numbers: new Map(), backendCount: 1 });
 	expect(await statuses()).toEqual(["passing", "passing"]);

@@ -30,8 +30,11 @@ export function applyAddressTrust(given: RouteInstance, { local, mayBeOld, link 
 	if (link?.way === "linked") return ignoringAgent;
 
 	const { Node, ID, Meta } = instance;
-	if (local?.node === Node && isOwnedContainer(Node, ID, Meta)) return checkAgainstDocker(ignoringAgent, local.services.get(ID));
-	return instance.IsUnconfirmed || (mayBeOld && Meta[containerKey] !== undefined) ? markUnconfirmed(instance) : instance;
+	if (local?.node === Node && isOwnedContainer(Node, ID, Meta))
+		return checkAgainstDocker(ignoringAgent, local.services.get(ID));
+	return instance.IsUnconfirmed || (mayBeOld && Meta[containerKey] !== undefined)
+		? markUnconfirmed(instance)
+		: instance;
 }
 
 function checkAgainstDocker(instance: RouteInstance, running: ContainerService | undefined): RouteInstance {

@@ -86,12 +86,22 @@ export function withLocalContainers(known: readonly RouteInstance[], local: Loca
 		const keepsLastResult = service.hasCheck && !checksByService.has(service.id);
 		const { Status, Failing } = keepsLastResult && previous?.ID === service.id ? previous : instance;
 		const { CreateIndex } = previous ?? instance;
-		(withSameRules.length > 0 ? admitted : waiting).push({ ...instance, CreateIndex, ModifyIndex, Weights, Status, Failing });
+		(withSameRules.length > 0 ? admitted : waiting).push({
+			...instance,
+			CreateIndex,
+			ModifyIndex,
+			Weights,
+			Status,
+			Failing,
+		});
 	}
 
 	// A container that has not been replaced keeps its route.
 	const served = new Set(admitted.map(routeRulesKey));
-	return { instances: [...known.filter((each) => !isLocal(each) || !served.has(routeRulesKey(each))), ...admitted], waiting };
+	return {
+		instances: [...known.filter((each) => !isLocal(each) || !served.has(routeRulesKey(each))), ...admitted],
+		waiting,
+	};
 }
 
 function routeRulesKey({ Name, Meta, Tags }: RouteInstance): string {

@@ -160,8 +160,7 @@ export class Ejector {
 		const fewest = Math.min(...this.#active.map(waiting));
 
 		for (const state of this.#active) {
-			const hasBacklog =
-				waiting(state) >= 2 * fewest + 4 || outliers.get(state)?.judgement.reason === "unanswered";
+			const hasBacklog = waiting(state) >= 2 * fewest + 4 || outliers.get(state)?.judgement.reason === "unanswered";
 			state.backlogSinceMs = hasBacklog ? Math.min(state.backlogSinceMs, nowMs) : Infinity;
 		}
 	}
@@ -295,7 +294,9 @@ function haveFailuresMoved({ failedShare, isTrial }: Ejection, sinceEjection: Tr
 	if (failedShare === undefined) return false;
 
 	const [failuresMin, shareMin] = isTrial ? [3, 0.5 * failedShare] : [20, 0.8 * failedShare];
-	return failedRequests(sinceEjection) >= failuresMin && failedRequests(sinceEjection) / sinceEjection.Requests >= shareMin;
+	return (
+		failedRequests(sinceEjection) >= failuresMin && failedRequests(sinceEjection) / sinceEjection.Requests >= shareMin
+	);
 }
 
 /**

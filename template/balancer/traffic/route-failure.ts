@@ -1,6 +1,6 @@
 import type { Clock } from "../../../lib/env/index.ts";
 import { clientMemoryMs, type FailedClients } from "./failed-clients.ts";
-import { type InconclusiveResponses, FailureStreak } from "./failure-streak.ts";
+import { FailureStreak, type InconclusiveResponses } from "./failure-streak.ts";
 import type { FailingProbes, ProbeFindings } from "./probes/findings.ts";
 import { RecentVisits, type Visits } from "./visits.ts";
 
@@ -75,7 +75,8 @@ export class RouteFailure {
 	 */
 	get #inconclusiveResponses(): InconclusiveResponses {
 		const streak = this.#streak;
-		if (streak === undefined || this.#verdict?.evidence !== "counts" || describeBalancerCause(streak) !== undefined) return "none";
+		if (streak === undefined || this.#verdict?.evidence !== "counts" || describeBalancerCause(streak) !== undefined)
+			return "none";
 
 		return this.#probeWorks ? "all" : "4xx";
 	}

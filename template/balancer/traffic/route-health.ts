@@ -118,7 +118,9 @@ export class RouteHealth {
 		const { route } = this.#served;
 		const normalize = (text: string) => text.toLowerCase().replace(/\/$/, "");
 
-		return [route.address.path, withoutQuery(probedPath(route, route.options))].map(normalize).includes(normalize(path));
+		return [route.address.path, withoutQuery(probedPath(route, route.options))]
+			.map(normalize)
+			.includes(normalize(path));
 	}
 
 	endPeriod(period: Period, nowMs: number): void {

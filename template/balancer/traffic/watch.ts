@@ -159,7 +159,9 @@ export class TrafficWatch {
 		if (connections !== undefined && connections === this.#last?.connections) return this.#last.counters;
 
 		const all = await ask(countersCommand);
-		const watched = all.filter(({ backend, requests }) => requests > 0 || this.#watchForBackend(backend, false) !== undefined);
+		const watched = all.filter(
+			({ backend, requests }) => requests > 0 || this.#watchForBackend(backend, false) !== undefined,
+		);
 		const names = new Set(watched.map(({ backend }) => backend));
 		this.#last = { connections, counters: all.filter(({ backend }) => names.has(backend)) };
 		return this.#last.counters;

@@ -5,7 +5,7 @@ import { createCertificate } from "../../../lib/x509/index.ts";
 import { type GoValue, goFunc, stringType, structType } from "../../gotmpl/index.ts";
 import type { FunctionContext, FunctionFamily } from "../context.ts";
 import { stringValue, typeName } from "../values.ts";
-import { newCertificateKey, exportPrivateKeyPem, parsePrivateKeyPem, derivePublicKey } from "./private-keys.ts";
+import { derivePublicKey, exportPrivateKeyPem, newCertificateKey, parsePrivateKeyPem } from "./private-keys.ts";
 
 /** A certificate and its private key in PEM. */
 interface CertificatePair {
@@ -35,7 +35,14 @@ export function sprigCertificateFunctions({ nowMs }: FunctionContext): FunctionF
 		};
 	}
 
-	function createLeaf(name: string, addresses: List, names: List, days: number, key: KeyObject, signer?: CertificatePair): CertificatePair {
+	function createLeaf(
+		name: string,
+		addresses: List,
+		names: List,
+		days: number,
+		key: KeyObject,
+		signer?: CertificatePair,
+	): CertificatePair {
 		const issuer = signer === undefined ? undefined : parseIssuer(signer);
 		const publicKey = derivePublicKey(key);
 		const content = {
@@ -54,16 +61,20 @@ export function sprigCertificateFunctions({ nowMs }: FunctionContext): FunctionF
 
 	return {
 		buildCustomCert: certificateFunction("string, string", customCertificate),
-		genCA: certificateFunction("string, int", (name: string, days: number) => createCa(name, days, newCertificateKey())),
+		genCA: certificateFunction("string, int", (name: string, days: number) =>
+			createCa(name, days, newCertificateKey()),
+		),
 		genCAWithKey: certificateFunction("string, int, string", (name: string, days: number, key: string) =>
 			createCa(name, days, parseKeyArgument(key)),
 		),
-		genSelfSignedCert: certificateFunction("string, []any, []any, int", (name: string, ips: List, names: List, days: number) =>
-			createLeaf(name, ips, names, days, newCertificateKey()),
+		genSelfSignedCert: certificateFunction(
+			"string, []any, []any, int",
+			(name: string, ips: List, names: List, days: number) => createLeaf(name, ips, names, days, newCertificateKey()),
 		),
 		genSelfSignedCertWithKey: certificateFunction(
 			"string, []any, []any, int, string",
-			(name: string, ips: List, names: List, days: number, key: string) => createLeaf(name, ips, names, days, parseKeyArgument(key)),
+			(name: string, ips: List, names: List, days: number, key: string) =>
+				createLeaf(name, ips, names, days, parseKeyArgument(key)),
 		),
 		genSignedCert: certificateFunction(
 			"string, []any, []any, int, sprig.certificate",

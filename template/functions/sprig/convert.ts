@@ -1,6 +1,6 @@
 /** The lenient conversions behind sprig's functions, which accept anything that looks like a number or a string. */
 import { type GoValue, kindOf, plainText, Typed } from "../../gotmpl/index.ts";
-import { sliceElements, sortedMapEntries, numberValue, structTypeOf, stringValue, typeName } from "../values.ts";
+import { numberValue, sliceElements, sortedMapEntries, stringValue, structTypeOf, typeName } from "../values.ts";
 
 /** Implements `strval`: returns a string unchanged, and formats other values with `%v`. */
 export function textValue(value: GoValue): string {

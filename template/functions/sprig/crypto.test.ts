@@ -50,6 +50,7 @@ describe("keys and certificates", () => {
 		);
 		const [ca, cert, key] = text.split("|") as [string, string, string];
 		const [authority, leaf] = [new X509Certificate(ca), new X509Certificate(cert)];
+
 		expect(authority.ca).toBe(true);
 		expect(leaf.ca).toBe(false);
 		expect(leaf.subject).toBe("CN=web");

@@ -63,7 +63,9 @@ export function sprigDateFunctions({ nowMs }: FunctionContext): FunctionFamily {
 			formatDuration(Math.trunc((nowMs() - toEpochMs(date, nowMs())) / 1000) * 1000),
 		),
 		duration: goFunc("func(any) string", (seconds: GoValue) => formatDuration(toSeconds(seconds) * 1000)),
-		durationRound: goFunc("func(any) string", (duration: GoValue) => formatLargestUnit(toDurationMs(duration, nowMs()))),
+		durationRound: goFunc("func(any) string", (duration: GoValue) =>
+			formatLargestUnit(toDurationMs(duration, nowMs())),
+		),
 	};
 }
 

@@ -19,7 +19,11 @@ function filterKeys(dict: Dict, isWanted: (key: string) => boolean): Dict {
 }
 
 /** Merges `sources` into `dict`, changing it in place as sprig does. `choose` resolves conflicts. */
-function mergeInto(dict: Dict, sources: readonly GoValue[], choose: (existing: GoValue, incoming: GoValue) => GoValue): Dict {
+function mergeInto(
+	dict: Dict,
+	sources: readonly GoValue[],
+	choose: (existing: GoValue, incoming: GoValue) => GoValue,
+): Dict {
 	for (const source of sources) {
 		for (const [key, value] of mergeMaps(dict, textMap(source) ?? new Map(), choose)) dict.set(key, value);
 	}

@@ -25,7 +25,10 @@ export const sprigListFunctions: FunctionFamily = {
 	tuple: goFunc("func(...any) []any", (...values: GoValue[]) => values),
 	...withMustVariant("append", "func(any, any) []any", append),
 	...withMustVariant("push", "func(any, any) []any", append),
-	...withMustVariant("prepend", "func(any, any) []any", (list: GoValue, value: GoValue) => [value, ...listValue(list, "prepend")]),
+	...withMustVariant("prepend", "func(any, any) []any", (list: GoValue, value: GoValue) => [
+		value,
+		...listValue(list, "prepend"),
+	]),
 
 	...withMustVariant(
 		"first",
@@ -38,13 +41,17 @@ export const sprigListFunctions: FunctionFamily = {
 		elementPicker("last", (list) => list.at(-1)),
 	),
 
-	...withMustVariant("rest", "func(any) []any", (list: GoValue) => partOrNil(listValue(list, "find rest"), (items) => items.slice(1))),
+	...withMustVariant("rest", "func(any) []any", (list: GoValue) =>
+		partOrNil(listValue(list, "find rest"), (items) => items.slice(1)),
+	),
 	...withMustVariant("initial", "func(any) []any", (list: GoValue) =>
 		partOrNil(listValue(list, "find initial"), (items) => items.slice(0, -1)),
 	),
 	...withMustVariant("reverse", "func(any) []any", (list: GoValue) => listValue(list, "find reverse").reverse()),
 	...withMustVariant("uniq", "func(any) []any", (list: GoValue) => unique(listValue(list, "find uniq"))),
-	...withMustVariant("compact", "func(any) []any", (list: GoValue) => listValue(list, "compact").filter((item) => !isEmpty(item))),
+	...withMustVariant("compact", "func(any) []any", (list: GoValue) =>
+		listValue(list, "compact").filter((item) => !isEmpty(item)),
+	),
 	...withMustVariant("without", "func(any, ...any) []any", (list: GoValue, ...omitted: GoValue[]) =>
 		listValue(list, "find without").filter((item) => !omitted.some((other) => deepEqual(item, other))),
 	),

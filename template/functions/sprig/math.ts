@@ -2,7 +2,7 @@ import { randomInt } from "node:crypto";
 import { type GoValue, goFunc } from "../../gotmpl/index.ts";
 import type { FunctionFamily } from "../context.ts";
 import { stringValue } from "../values.ts";
-import { countValue, floatValue, textValue, int64Value } from "./convert.ts";
+import { countValue, floatValue, int64Value, textValue } from "./convert.ts";
 
 /** Wraps a value around to 64 bits, as Go does on overflow. Returns a number if the result is a safe integer. */
 const wrapInt64 = (value: bigint) => {
@@ -88,7 +88,8 @@ const rangeLengthMax = 10_000_000;
 
 function numberRange(start: number, stop: number, step: number): number[] {
 	if (step === 0 || (stop - start) / step <= 0) return [];
-	if ((stop - start) / step > rangeLengthMax) throw new Error(`the list is too long: the limit is ${rangeLengthMax} numbers`);
+	if ((stop - start) / step > rangeLengthMax)
+		throw new Error(`the list is too long: the limit is ${rangeLengthMax} numbers`);
 
 	const numbers: number[] = [];
 	for (let value = start; step > 0 ? value < stop : value > stop; value += step) numbers.push(value);

@@ -117,7 +117,8 @@ function satisfiesPart(version: Version, part: string, constraint: string): bool
 	if (version.prerelease !== "" && wanted.prerelease === "") return false;
 
 	const order = compareVersions(version, wanted);
-	const matchesFirst = (count: number) => wanted.numbers.slice(0, count).every((number, at) => version.numbers[at] === number);
+	const matchesFirst = (count: number) =>
+		wanted.numbers.slice(0, count).every((number, at) => version.numbers[at] === number);
 	switch (operator) {
 		case ">":
 			return wanted.written < 3 ? order > 0 && !matchesFirst(wanted.written) : order > 0;

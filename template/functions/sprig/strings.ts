@@ -6,7 +6,7 @@ import { base64, decodeBase64, hashHex } from "../encoding.ts";
 import { jsonString } from "../json.ts";
 import { mapRunes, splitText, titleCase, trimSet, trimSpace } from "../text.ts";
 import { textList, textValue } from "./convert.ts";
-import { camelCase, swapCase, splitWords } from "./letter-case.ts";
+import { camelCase, splitWords, swapCase } from "./letter-case.ts";
 import { wrapText } from "./wrap.ts";
 
 const unarySignature = "func(string) string";
@@ -18,7 +18,9 @@ export const stringFunctions: FunctionFamily = {
 	upper: goFunc(unarySignature, (text: string) => mapRunes(text, (rune) => rune.toUpperCase())),
 	lower: goFunc(unarySignature, (text: string) => mapRunes(text, (rune) => rune.toLowerCase())),
 	title: goFunc(unarySignature, titleCase),
-	untitle: goFunc(unarySignature, (text: string) => text.replace(/(^|\s)(\S)/g, (_, gap, letter) => gap + letter.toLowerCase())),
+	untitle: goFunc(unarySignature, (text: string) =>
+		text.replace(/(^|\s)(\S)/g, (_, gap, letter) => gap + letter.toLowerCase()),
+	),
 	swapcase: goFunc(unarySignature, swapCase),
 	camelcase: goFunc(unarySignature, camelCase),
 	snakecase: goFunc(unarySignature, (text: string) => splitWords(text).join("_")),

@@ -22,12 +22,12 @@ import {
 } from "../../gotmpl/index.ts";
 import type { FunctionContext, FunctionFamily } from "../context.ts";
 import { recordTypes } from "../record-types.ts";
-import { sliceElements, textMap, stringValue, typeName } from "../values.ts";
-import { type AddressKind, validateEndpoint, hostPort, splitHostPort } from "./addresses.ts";
+import { sliceElements, stringValue, textMap, typeName } from "../values.ts";
+import { type AddressKind, hostPort, splitHostPort, validateEndpoint } from "./addresses.ts";
 import { hostNames, type NameRequest, type NameRule, uniqueNames } from "./names.ts";
 import { hasRoute, mayServe } from "./protected.ts";
 import { quotes } from "./quoting.ts";
-import { rulesThatWarn, findTarget } from "./targets.ts";
+import { findTarget, rulesThatWarn } from "./targets.ts";
 
 /**
  * Returns a record type with additional string fields at the end. The type has no methods, so that loops over such
@@ -78,7 +78,9 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 		target: string,
 		rule: NameRule,
 		entries: readonly Entry[],
-		describe: (entry: Entry) => NameRequest & { readonly what: string; readonly added?: Readonly<Record<string, string>> },
+		describe: (
+			entry: Entry,
+		) => NameRequest & { readonly what: string; readonly added?: Readonly<Record<string, string>> },
 	): ExtendedRecord[] {
 		const described = entries.map(describe);
 		const assigned = uniqueNames(rule, described);
@@ -188,7 +190,10 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 			return false;
 		});
 
-		const entries = addSafeNames(target, keys, writable, ({ Key }) => ({ name: Key, what: `key ${JSON.stringify(Key)}` }));
+		const entries = addSafeNames(target, keys, writable, ({ Key }) => ({
+			name: Key,
+			what: `key ${JSON.stringify(Key)}`,
+		}));
 		if (nests !== true || type !== pairType) return goValue(sliceOf(pointerTo(type)), entries);
 
 		const renamed = entries.map(({ SafeName, ...pair }) => ({ ...pair, Key: SafeName }));
@@ -209,7 +214,9 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 					const records = raw as readonly ServiceInstanceRecord[];
 					const needsLookup = address === "resolved" && records.some(({ Address }) => isIP(Address ?? "") === 0);
 					const needsData = needsLookup || (serves === true && records.some(hasRoute));
-					return needsData ? instanceEntries(target, records) : cached(target, raw, () => instanceEntries(target, records));
+					return needsData
+						? instanceEntries(target, records)
+						: cached(target, raw, () => instanceEntries(target, records));
 				}
 				case "*dependency.KeyPair":
 					return pairEntries(target, pairType, raw as readonly KeyPairRecord[]);
@@ -225,7 +232,9 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 			const { address } = findTarget(target);
 			const endpoint = splitHostPort(text.trim());
 			const connection =
-				endpoint === undefined ? { problem: "expected ADDRESS:PORT" } : resolveEndpoint(address, endpoint.host, endpoint.port);
+				endpoint === undefined
+					? { problem: "expected ADDRESS:PORT" }
+					: resolveEndpoint(address, endpoint.host, endpoint.port);
 
 			if (connection === undefined) return null;
 			if ("problem" in connection) {

@@ -10,5 +10,7 @@ export { entryFunctions } from "./entries.ts";
 
 /** Provides the template function `quoteFor`. */
 export const quoteFunctions: FunctionFamily = {
-	quoteFor: goFunc("func(string, string) (string, error)", (target: string, text: string) => findQuoteFunction(target)(text)),
+	quoteFor: goFunc("func(string, string) (string, error)", (target: string, text: string) =>
+		findQuoteFunction(target)(text),
+	),
 };

@@ -1,5 +1,14 @@
 import { describe, expect, it } from "vitest";
-import { anyNames, hostNames, iniNames, labelNames, propertyNames, serverNames, uniqueNames, variableNames } from "./names.ts";
+import {
+	anyNames,
+	hostNames,
+	iniNames,
+	labelNames,
+	propertyNames,
+	serverNames,
+	uniqueNames,
+	variableNames,
+} from "./names.ts";
 
 const written = (rule: typeof hostNames, ...names: readonly string[]) =>
 	uniqueNames(

@@ -113,7 +113,8 @@ export function uniqueNames(rule: NameRule, entries: readonly NameRequest[]): re
 			const suffix = distinction === "" ? shortHash(name) : distinction;
 			const stem = safe;
 			safe = safeName(rule, `${stem}-${suffix}`);
-			for (let attempt = 2; !tryClaim(safe); attempt++) safe = safeName(rule, `${stem}-${shortHash(`${name} ${suffix} ${attempt}`)}`);
+			for (let attempt = 2; !tryClaim(safe); attempt++)
+				safe = safeName(rule, `${stem}-${shortHash(`${name} ${suffix} ${attempt}`)}`);
 		}
 		assigned[at] = { safe, clashes };
 	}

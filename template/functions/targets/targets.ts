@@ -1,5 +1,14 @@
 import type { AddressKind } from "./addresses.ts";
-import { anyNames, hostNames, iniNames, labelNames, type NameRule, propertyNames, serverNames, variableNames } from "./names.ts";
+import {
+	anyNames,
+	hostNames,
+	iniNames,
+	labelNames,
+	type NameRule,
+	propertyNames,
+	serverNames,
+	variableNames,
+} from "./names.ts";
 import type { QuoteTarget } from "./quoting.ts";
 
 /** The rules for writing names, addresses and values for one target program or file format. */

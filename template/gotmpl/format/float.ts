@@ -46,7 +46,8 @@ function formatDecimal(magnitude: number, verb: "e" | "f" | "g", precision: numb
 	const limit = significantDigits > count && count >= decimal.point ? count : significantDigits;
 
 	const exponent = decimal.point - 1;
-	if (count > 0 && (exponent < -4 || exponent >= limit)) return formatExponential(decimal, Math.min(significantDigits, count) - 1);
+	if (count > 0 && (exponent < -4 || exponent >= limit))
+		return formatExponential(decimal, Math.min(significantDigits, count) - 1);
 	return formatFixed(decimal, Math.max(count - decimal.point, 0));
 }
 

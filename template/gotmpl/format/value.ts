@@ -1,5 +1,5 @@
 /** Implements Go's fmt for one value and one verb: `%v %+v %#v %T %d %s %q %x ...`. */
-import { elementType, sortedEntries, structFields, isNilValue, itemsOf, pointee } from "../access.ts";
+import { elementType, isNilValue, itemsOf, pointee, sortedEntries, structFields } from "../access.ts";
 import { bytesOfText, textOfBytes } from "../bytes.ts";
 import { type GoType, uint8Type } from "../types.ts";
 import { type GoValue, goValue, rawOf, Typed, typeOf, typeText } from "../values.ts";
@@ -165,7 +165,13 @@ function formatHexBytes(bytes: Uint8Array, verb: "x" | "X", flags: Readonly<Flag
 	return pad(flags.space ? pairs.map((pair) => prefix + pair).join(" ") : prefix + pairs.join(""), flags);
 }
 
-function formatSlice(value: GoValue, type: string, verb: string, flags: Readonly<Flags>, context: FormatContext): string {
+function formatSlice(
+	value: GoValue,
+	type: string,
+	verb: string,
+	flags: Readonly<Flags>,
+	context: FormatContext,
+): string {
 	const items = itemsOf(value);
 	const elem = elementType(value);
 	if (elem === uint8Type && "sqxX".includes(verb)) {
@@ -189,7 +195,13 @@ function formatMap(value: GoValue, type: string, verb: string, flags: Readonly<F
 	return isNilValue(value) ? `${type}(nil)` : `${type}{${texts.join(", ")}}`;
 }
 
-function formatStruct(value: GoValue, type: string, verb: string, flags: Readonly<Flags>, context: FormatContext): string {
+function formatStruct(
+	value: GoValue,
+	type: string,
+	verb: string,
+	flags: Readonly<Flags>,
+	context: FormatContext,
+): string {
 	const inside = { ...context, depth: context.depth + 1 };
 	const named = flags.plusV || flags.sharpV;
 	const texts = structFields(value).map(

@@ -73,7 +73,10 @@ export function createModel(version = "2.6.12"): Model {
 			model.log.push(command);
 			const reply = applyCommand(command, experimental);
 			for (const servers of model.backends.values()) {
-				model.fewest = Math.min(model.fewest, servers.filter((candidate) => candidate.admin === "ready" && candidate.weight > 0).length);
+				model.fewest = Math.min(
+					model.fewest,
+					servers.filter((candidate) => candidate.admin === "ready" && candidate.weight > 0).length,
+				);
 			}
 
 			return reply === "" ? "\n" : `${reply}\n\n`;

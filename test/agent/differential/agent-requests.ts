@@ -100,6 +100,7 @@ export const agentService = (dice: Dice): Step => {
 			}),
 		};
 	}
+
 	if (which < 6) {
 		if (dice.chance(15))
 			return { method: "PUT", path: "/v1/agent/check/register", body: dice.one(badJson), settles: true };
@@ -110,6 +111,7 @@ export const agentService = (dice: Dice): Step => {
 			body: json({ ...agentCheck(dice, true), ...dice.maybe(3, () => ({ ServiceID: dice.one(ids) })) }),
 		};
 	}
+
 	const id = dice.one([...checkIds, "disk", "service:web1", "service:web1:1", "none", ""]);
 	switch (dice.below(9)) {
 		case 0:

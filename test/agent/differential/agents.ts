@@ -22,6 +22,7 @@ export async function startPair(
 	const common = ["agent", "-dev", "-node=n1", "-enable-script-checks", "-log-level=warn"];
 	// Without this, Consul delays a TTL check's new output, and disco does not.
 	common.push("-hcl", 'check_update_interval = "0s"');
+
 	const hosts = [`${network}.1`, `${network}.2`] as const;
 	const ports = [await freePort(hosts[0]), await freePort(hosts[1])] as const;
 	const at = (side: 0 | 1) => [
@@ -40,10 +41,12 @@ export async function startPair(
 		sideAt("consul", hosts[0], ports[0], managementToken),
 		sideAt("disco", hosts[1], ports[1], managementToken),
 	] as const;
+
 	const stop = async () => {
 		for (const side of sides) side.close();
 		for (const agent of started) await agent.stop("SIGKILL");
 	};
+
 	try {
 		for (const side of sides) {
 			await eventually(`${side.name} in its own catalog`, async () =>
@@ -55,6 +58,7 @@ export async function startPair(
 		await stop();
 		throw error;
 	}
+
 	return { sides, stop };
 }
 

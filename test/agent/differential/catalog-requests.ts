@@ -80,7 +80,10 @@ export function catalogService(dice: Dice) {
 
 export const externalNodes = nodes.slice(0, 4);
 
-/** Returns an ID that belongs only to this node, because disco and Consul differ when a node takes the ID of another one. */
+/**
+ * Returns an ID that belongs only to this node, because disco and Consul differ when a node takes the ID of another
+ * one.
+ */
 export function uniqueNodeId(node: string): string {
 	return `${String(nodes.indexOf(node)).repeat(8)}-aaaa-bbbb-cccc-eeeeeeeeeeee`;
 }
@@ -88,11 +91,13 @@ export function uniqueNodeId(node: string): string {
 export const catalogWrite = (dice: Dice): Step => {
 	if (dice.chance(25))
 		return { method: "PUT", path: `/v1/catalog/${dice.one(["register", "deregister"])}`, body: dice.one(badJson) };
+
 	if (dice.chance(20))
 		return {
 			method: dice.one(["GET", "POST", "DELETE", "OPTIONS"]),
 			path: `/v1/catalog/${dice.one(["register", "deregister"])}`,
 		};
+
 	const node = dice.one(externalNodes);
 	if (dice.chance(4)) {
 		return {
@@ -107,13 +112,16 @@ export const catalogWrite = (dice: Dice): Step => {
 			}),
 		};
 	}
+
 	return {
 		method: "PUT",
 		path: "/v1/catalog/register",
 		body: json({
 			...(dice.chance(20) ? {} : { Node: node }),
 			...(dice.chance(12) ? {} : { Address: dice.one(["10.0.0.1", "10.0.0.2", "ex.com", ""]) }),
-			...dice.maybe(6, () => ({ ID: dice.one([uniqueNodeId(node), uniqueNodeId(node), "x", "", uniqueNodeId(node).toUpperCase()]) })),
+			...dice.maybe(6, () => ({
+				ID: dice.one([uniqueNodeId(node), uniqueNodeId(node), "x", "", uniqueNodeId(node).toUpperCase()]),
+			})),
 			...dice.maybe(4, () => ({
 				TaggedAddresses: dice.one<unknown>([{ lan: "10.0.0.1" }, {}, { wan: "x", lan_ipv4: "1.2.3.4" }, null]),
 			})),
@@ -169,5 +177,6 @@ export const catalogRead = (dice: Dice): Step => {
 		.replace("SERVICE", path(dice.one(services)))
 		.replace("NODE", path(dice.one(nodes)))
 		.replace("STATE", path(dice.one(statuses)));
+
 	return { method, path: `/v1/${filled}${readQuery(dice)}` };
 };

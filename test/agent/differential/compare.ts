@@ -57,9 +57,11 @@ export class Comparer {
 		if (reference.status !== ours.status) {
 			differences.push({ kind: "status", where: "", reference: reference.status, ours: ours.status });
 		}
+
 		differences.push(...this.#headers(reference, ours));
 		const [left, right] = [this.#masked(reference.body, 0), this.#masked(ours.body, 1)];
 		const isJson = (reply: WireReply) => (reply.headers.get("Content-Type") ?? "").startsWith("application/json");
+
 		if (isJson(reference) && isJson(ours)) {
 			const [a, b] = unordered ? [sorted(parse(left)), sorted(parse(right))] : [parse(left), parse(right)];
 			this.#json(a, b, "", differences);
@@ -79,6 +81,7 @@ export class Comparer {
 				ours: right,
 			});
 		}
+
 		return differences;
 	}
 
@@ -132,6 +135,7 @@ export class Comparer {
 			this.#index(reference, ours, where, differences);
 			return;
 		}
+
 		if (Array.isArray(reference) && Array.isArray(ours)) {
 			if (reference.length !== ours.length) {
 				differences.push({ kind: "body", where: `${where}.length`, reference, ours });
@@ -140,6 +144,7 @@ export class Comparer {
 			for (const [at, each] of reference.entries()) this.#json(each, ours[at], `${where}[${at}]`, differences);
 			return;
 		}
+
 		if (isObject(reference) && isObject(ours)) {
 			for (const name of new Set([...Object.keys(reference), ...Object.keys(ours)])) {
 				if (meshFields.has(name) && !(name in ours)) continue;
@@ -148,6 +153,7 @@ export class Comparer {
 			}
 			return;
 		}
+
 		if (reference !== ours)
 			differences.push({ kind: where.endsWith(".What") ? "text" : "body", where, reference, ours });
 	}

@@ -163,9 +163,11 @@ export const odd = (dice: Dice): Step => {
 		"/v1/connect/intentions/check?source=a&destination=b",
 	]);
 	const method = dice.one(["GET", "GET", "PUT", "POST", "DELETE", "OPTIONS", "HEAD", "PATCH"]);
+
 	// Skip responses that never end, and those that describe the agent itself.
 	const risky = /monitor|metrics|autopilot|snapshot|keyring|internal|connect\/ca/.test(target) && method === "GET";
 	if (risky) return { method: "OPTIONS", path: target };
+
 	return {
 		method,
 		path: target,

@@ -42,6 +42,7 @@ export async function compareSequence(
 ) {
 	const comparer = createComparer(sides);
 	const dice = new Dice(seed);
+
 	for (let number = 0; number < requests; number++) {
 		const drawnStep = nextStep(dice, drawn);
 		const token = tokens.length === 0 ? undefined : dice.one(tokens);
@@ -65,6 +66,7 @@ export async function compareSequence(
 		const later = await compareState(sides, comparer, step.settles === true);
 		if (later !== undefined) return { number, step, ...later };
 	}
+
 	return undefined;
 }
 
@@ -134,14 +136,18 @@ export async function clearSide(side: Side): Promise<void> {
 	await side.send({ method: "DELETE", path: "/v1/kv/?recurse" });
 	for (const { ID } of await get("/v1/session/list")) await put(`/v1/session/destroy/${ID}`);
 	await put("/v1/agent/maintenance?enable=false");
+
 	for (const id of Object.keys(await get("/v1/agent/services"))) {
 		await put(`/v1/agent/service/deregister/${encodeURIComponent(id)}`);
 	}
+
 	for (const id of Object.keys(await get("/v1/agent/checks"))) {
 		await put(`/v1/agent/check/deregister/${encodeURIComponent(id)}`);
 	}
+
 	for (const { Node } of await get("/v1/catalog/nodes")) {
 		if (Node !== "n1") await put("/v1/catalog/deregister", { Node });
 	}
+
 	await eventually(`${side.name} without checks`, async () => (await get("/v1/health/state/any")).length === 1);
 }

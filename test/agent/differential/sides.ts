@@ -47,6 +47,7 @@ export function sideAt(name: string, host: string, port: number, token = ""): Si
 						});
 					},
 				);
+
 				outgoing.on("timeout", () => outgoing.destroy(new Error(`${name}: no answer to ${method} ${path} in 30 s`)));
 				outgoing.on("error", reject);
 				outgoing.end(body);

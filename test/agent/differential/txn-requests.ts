@@ -104,6 +104,7 @@ export const txn = (dice: Dice): Step => {
 				}
 			: txnOperation(dice),
 	);
+
 	return {
 		method: dice.chance(40) ? "POST" : "PUT",
 		path: `/v1/txn${query(dice, [() => dice.one(["stale", "consistent", "dc=dc1", "dc=none", "pretty", "max_stale=x", "stale&consistent"])])}`,

@@ -57,10 +57,12 @@ async function run(cluster: MachineCluster, machine: Machine, profile: string, d
 	};
 	const words = Object.entries(options).flatMap(([name, value]) => [`--${name}`, value]);
 	const files = (await readdir(dir)).map((name) => join(dir, name));
+
 	// It exits with 1 if anything failed.
 	await machine.outcome([process.execPath, replay, ...words, "--no-slow", ...files]);
 	const { passed, steps } = JSON.parse(await readFile(file, "utf8")) as { passed: number; steps: readonly Step[] };
 	if (passed === 0) throw new Error(`no recorded request of ${profile} was answered correctly`);
+
 	return steps.flatMap(({ scenario, name, fails }) =>
 		fails.length === 0 ? [] : [`${scenario}, ${name}: ${fails.join("; ")}`],
 	);

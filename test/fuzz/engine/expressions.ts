@@ -91,6 +91,7 @@ function expressionsInSources(): Map<string, string> {
 async function slowText(expression: RegExp, seed: number, random: Random) {
 	const below = (limit: number) => Math.floor(random.next() * limit);
 	const samples = matchingTexts(expression, seed);
+
 	for (let attempt = 0; attempt < attemptsMax; attempt++) {
 		const sample = samples[below(samples.length)] || "a";
 		const at = below(sample.length);
@@ -104,6 +105,7 @@ async function slowText(expression: RegExp, seed: number, random: Random) {
 		}
 		if (ms > expressionMsMax) return { ms, description: JSON.stringify([start, repeated, end]) };
 	}
+
 	return undefined;
 }
 

@@ -33,6 +33,7 @@ export async function fuzz(name: string, { timeMs, waitMs, seed, isKept, say }: 
 	const corpus = readCorpus(name);
 	const found: Buffer[] = [];
 	const findings: Finding[] = [];
+
 	const report = (finding: Finding) => {
 		findings.push(finding);
 		const line = formatCorpusLine(Buffer.from(finding.input));
@@ -43,12 +44,15 @@ export async function fuzz(name: string, { timeMs, waitMs, seed, isKept, say }: 
 			`${name}: FOUND ${finding.key}\n${finding.text}\ninput: ${shown}\nagain: npm run fuzz -- ${name} --input ${path}\n`,
 		);
 	};
+
 	let endsAt = Number.POSITIVE_INFINITY;
 	const begin = () => {
 		endsAt = Math.min(endsAt, performance.now() + timeMs);
 	};
+
 	let inputs = 0;
 	let edges = 0;
+
 	for (let round = 0; performance.now() < endsAt; round++) {
 		const shared = new SharedArrayBuffer(headerBytes + inputBytesMax);
 		const data: LoopData = {
@@ -76,12 +80,14 @@ export async function fuzz(name: string, { timeMs, waitMs, seed, isKept, say }: 
 		const isKnown = finding?.key.startsWith(uncaught) && findings.some(({ key }) => key === finding.key);
 		if (finding !== undefined && !isKnown) report(finding);
 	}
+
 	const kept = found.filter(({ length }) => length <= keptBytesMax);
 	if (isKept) writeCorpus(name, [...corpus, ...kept].slice(-keptMax));
 	const rate = Math.round((inputs * 1000) / timeMs);
 	say(
 		`${name}: ${inputs} inputs (${rate} a second), ${edges} branches, ${found.length} new inputs, ${findings.length} bugs`,
 	);
+
 	return findings.length;
 }
 
@@ -97,6 +103,7 @@ async function runLoop(
 	const header = new Uint32Array(data.shared, 0, 3);
 	const lastInput = () => new Uint8Array(data.shared).slice(headerBytes, headerBytes + (header[1] ?? 0));
 	let timer: NodeJS.Timeout | undefined;
+
 	try {
 		return await new Promise<Finding | undefined>((resolve, reject) => {
 			worker.on("error", (error: Error & { code?: string }) => {
@@ -105,8 +112,10 @@ async function runLoop(
 				else if ((header[2] ?? 0) === 0) reject(error);
 				else resolve({ key: `${uncaught} ${error.message}`, text: error.stack ?? "", input: lastInput() });
 			});
+
 			let calls = 0;
 			let changedAt = performance.now();
+
 			timer = setInterval(() => {
 				const now = performance.now();
 				// Before the first input, the thread loads the parser, which is slow on a busy machine.

@@ -22,10 +22,12 @@ export function instrument(path: string, text: string, nextEdge: () => number): 
 	const openings: Insertion[] = [];
 	const closings: Insertion[] = [];
 	const words: Buffer[] = [];
+
 	const wrap = (node: ts.Node, before: string, after: string) => {
 		openings.push({ at: node.getStart(source), text: before });
 		return () => closings.push({ at: node.end, text: after });
 	};
+
 	const visitStatement = (node: ts.Statement | undefined) => {
 		if (node === undefined) return;
 		if (ts.isBlock(node)) {
@@ -37,15 +39,18 @@ export function instrument(path: string, text: string, nextEdge: () => number): 
 			close();
 		}
 	};
+
 	const visitExpression = (node: ts.Expression) => {
 		const close = wrap(node, `($edge(${nextEdge()}),`, ")");
 		visit(node);
 		close();
 	};
+
 	const visit = (node: ts.Node): void => {
 		const word = wordOf(node);
 		if (word !== undefined) words.push(word);
 		if (ts.isTypeNode(node) || ts.isImportDeclaration(node) || ts.isExportDeclaration(node)) return;
+
 		if (ts.isIfStatement(node)) {
 			visit(node.expression);
 			visitStatement(node.thenStatement);
@@ -72,6 +77,7 @@ export function instrument(path: string, text: string, nextEdge: () => number): 
 			});
 		} else ts.forEachChild(node, visit);
 	};
+
 	visit(source);
 	return { code: applyInsertions(text, [...closings, ...openings]), words };
 }

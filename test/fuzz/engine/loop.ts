@@ -59,11 +59,13 @@ async function loop(target: Target, edges: Edges, words: readonly string[]): Pro
 		current.set(input);
 		header[0] = (header[0] ?? 0) + 1;
 		edges.restart();
+
 		const started = performance.now();
 		const failure = await failureOf(target, input);
 		const limitMs = allowedMs(target, input, waitMs);
 		const isSlow = performance.now() - started > limitMs;
 		const news = coverage.add();
+
 		if (failure !== undefined && !reported.has(failure.key)) {
 			reported.add(failure.key);
 			const least = await shrink(
@@ -80,6 +82,7 @@ async function loop(target: Target, edges: Edges, words: readonly string[]): Pro
 			}
 			coverage.forget();
 		}
+
 		return failure === undefined ? news : undefined;
 	};
 
@@ -161,6 +164,7 @@ class Coverage {
 		const { counts, reached } = this.#edges;
 		const before = this.size;
 		let isNew = false;
+
 		for (const at of reached) {
 			// Counts with the same number of binary digits are not distinguished.
 			const digits = 1 << (32 - Math.clz32(counts[at] ?? 0));
@@ -171,6 +175,7 @@ class Coverage {
 				isNew = true;
 			}
 		}
+
 		this.forget();
 		return this.size > before ? "branch" : isNew ? "count" : undefined;
 	}

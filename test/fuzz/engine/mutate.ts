@@ -34,12 +34,15 @@ const texts = [
 export function createMutator({ random, corpus, words, bytesMax }: MutatorDependencies): Mutator {
 	const below = (limit: number) => Math.floor(random.next() * limit);
 	const oneOf = <Item>(items: readonly Item[]) => items[below(items.length)] as Item;
+
 	const part = (input: Buffer) => {
 		const from = below(input.length);
 		return input.subarray(from, from + 1 + below(Math.min(input.length - from, 1 << below(10))));
 	};
+
 	const replaced = (input: Buffer, at: number, length: number, by: Uint8Array) =>
 		Buffer.concat([input.subarray(0, at), by, input.subarray(at + length)]);
+
 	const number = () => {
 		const bytes = Buffer.alloc(1 << below(3));
 		const value = oneOf(numbers) % 2 ** (8 * bytes.length);
@@ -47,6 +50,7 @@ export function createMutator({ random, corpus, words, bytesMax }: MutatorDepend
 		else bytes.writeUIntBE(value, 0, bytes.length);
 		return bytes;
 	};
+
 	const edits: readonly ((input: Buffer, at: number) => Buffer)[] = [
 		(input, at) => replaced(input, at, 1, Uint8Array.of((input[at] ?? 0) ^ (1 << below(8)))),
 		(input, at) => replaced(input, at, 1, Uint8Array.of(below(256))),
@@ -68,6 +72,7 @@ export function createMutator({ random, corpus, words, bytesMax }: MutatorDepend
 			return replaced(input, at, word.length, word);
 		},
 	];
+
 	/**
 	 * Repeats a part until the input is as large as allowed. This finds work and nesting that grow faster than the input.
 	 */
@@ -77,6 +82,7 @@ export function createMutator({ random, corpus, words, bytesMax }: MutatorDepend
 		const size = Math.max(repeated.length, (bytesMax >> below(6)) - input.length);
 		return replaced(input, at, 0, Buffer.alloc(size, repeated.length === 0 ? "a" : repeated)).subarray(0, bytesMax);
 	};
+
 	return {
 		mutate(input) {
 			let result = input;

@@ -11,6 +11,7 @@ export async function repeat(name: string, path: string, say: (line: string) => 
 	const { target } = (await import(plain)) as { readonly target: Target };
 	const input = readFileSync(path);
 	let least = Number.POSITIVE_INFINITY;
+
 	try {
 		for (let attempt = 0; attempt < 5; attempt++) {
 			least = Math.min(least, await longestPassMs((nextPass) => target.run(input, nextPass)));
@@ -19,6 +20,7 @@ export async function repeat(name: string, path: string, say: (line: string) => 
 		say(`${name}: ${(error as Error).stack}`);
 		return false;
 	}
+
 	say(`${name}: ${least.toFixed(1)} ms for ${input.length} bytes`);
 	return least <= allowedMs(target, input, waitMax);
 }

@@ -26,16 +26,19 @@ export const target: Target = {
 		const text = input.toString();
 		catchExpected(() => parseEnvFile(text, lookup, new Map()), isExpected);
 		catchExpected(() => interpolate(text, lookup), isExpected);
+
 		/** As with a real file, the path cannot be longer than the system allows. */
 		const read = async (path: string, content: string) => {
 			if (path.length > pathBytesMax) throw new DiscoError("SOURCE_UNREADABLE", "name too long");
 			return content;
 		};
+
 		const files: ProjectFiles = {
 			readText: (path) => read(path, path.endsWith("a") ? text : "services: {b: {image: c}}"),
 			readOptionalText: (path) => read(path, path.endsWith("/.env") ? "A=b" : text),
 			parse: (yaml, name) => readYamlDocuments(yaml, { name }).map(plainYaml),
 		};
+
 		await readProject(["/a"], { A: "1" }, files).catch((error: Error) => {
 			if (!isExpected(error)) throw error;
 		});

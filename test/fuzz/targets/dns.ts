@@ -2,7 +2,7 @@ import { type DecodedPacket, decode, encode } from "dns-packet";
 import { compressNames } from "../../../agent/dns/compress-names.ts";
 import { decodeAddresses } from "../../../agent/dns/decode-reply.ts";
 import { decodeQuery, encodeResponse } from "../../../agent/dns/message.ts";
-import { parseName, matchZone } from "../../../agent/dns/name.ts";
+import { matchZone, parseName } from "../../../agent/dns/name.ts";
 import { responseCode } from "../../../agent/dns/records.ts";
 import { parseReverseName } from "../../../agent/dns/reverse.ts";
 import { recorded } from "../samples.ts";
@@ -17,9 +17,11 @@ export const target: Target = {
 				() => encode({ type: "query", id: 1, flags: 0x100, questions: [{ type: "SRV", name }] }),
 				() => true,
 			) ?? "";
+
 		const address = { type: "A", name: "web.service.consul", data: "10.0.0.1" } as const;
 		const alias = { type: "CNAME", name: "www.example.com", data: "web.example.com" } as const;
 		yield encode({ type: "response", id: 1, questions: [{ type: "A", name: alias.name }], answers: [alias, address] });
+
 		const options = [{ code: 8, ip: "10.0.0.0", sourcePrefixLength: 8 }] as never;
 		const edns = {
 			type: "OPT",
@@ -30,6 +32,7 @@ export const target: Target = {
 			flags: 0,
 			options,
 		} as never;
+
 		yield encode({ type: "query", id: 1, questions: [{ type: "A", name: address.name }], additionals: [edns] });
 	},
 	run(input, nextPass) {
@@ -64,9 +67,11 @@ function checkQuery(input: Buffer, query: Query): void {
 	const expected = reference(input)?.questions?.[0]?.name;
 	if (expected !== undefined && question.name !== (expected === "." ? "" : expected))
 		throw new Error(`the name is ${question.name} instead of ${expected}`);
+
 	const zone = matchZone(question.name, ["consul"]);
 	if (zone !== undefined) parseName(zone.labels, question.type);
 	parseReverseName(question.name);
+
 	const empty = {
 		authoritative: true,
 		truncated: false,
@@ -76,6 +81,7 @@ function checkQuery(input: Buffer, query: Query): void {
 		additional: [],
 	};
 	const reply = encodeResponse({ query, code: responseCode.NXDOMAIN, ...empty }, true);
+
 	if (reply === undefined || decode(reply).id !== query.id) throw new Error("the reply cannot be read");
 }
 

@@ -33,7 +33,10 @@ export const target: Target = {
 	},
 	run(input, nextPass) {
 		const isExpected = withCode("FILTER_INVALID");
-		const filter = catchExpected(() => compileFilter(parseFilter(input.toString()), schemas["catalog-service"]), isExpected);
+		const filter = catchExpected(
+			() => compileFilter(parseFilter(input.toString()), schemas["catalog-service"]),
+			isExpected,
+		);
 		if (filter === undefined) return;
 		for (const each of [service, longTexts]) {
 			nextPass();

@@ -26,16 +26,19 @@ export const target: Target = {
 		decodeTags(input);
 		const messages = catchExpected(() => decodePacket(input, framing), isRefusal);
 		const isUsual = messages !== undefined && messages.length > 0 && messages.length < 256;
+
 		if (isUsual && messages.reduce((sum, { length }) => sum + length + 2, 0) < 60_000) {
 			const again = decodePacket(encodePacket(messages, framing, { crc: true }), framing);
 			if (!same(again, messages)) throw new Error("the messages of a packet change when they are sent again");
 		}
+
 		const whole = catchExpected(() => new StreamReader(framing).push(input), isRefusal);
 		if (whole === undefined) return;
 		const reader = new StreamReader(framing);
 		const half = input.length >> 1;
 		const inParts = reader.push(input.subarray(0, half)) ?? reader.push(input.subarray(half));
 		if (JSON.stringify(inParts) !== JSON.stringify(whole)) throw new Error("a stream in two parts has another message");
+
 		const sent = new StreamReader(framing).push(encodeStream(whole, framing));
 		if (JSON.stringify(sent, emptySourceAsNull) !== JSON.stringify(whole, emptySourceAsNull))
 			throw new Error("the message of a stream changes when it is sent again");

@@ -33,6 +33,7 @@ export const target: Target = {
 				throw new Error("a request changes when it is sent again");
 		}
 		catchExpected(() => decodeEvent(input), isRefusal);
-		for (const { decode } of [txn, watch, leaseGrant, leaseKeepAlive, status]) catchExpected(() => decode(input), isRefusal);
+		for (const { decode } of [txn, watch, leaseGrant, leaseKeepAlive, status])
+			catchExpected(() => decode(input), isRefusal);
 	},
 };

@@ -38,12 +38,14 @@ export const target: Target = {
 			if ((error as { readonly code?: string }).code === "TEMPLATE_PARSE") return undefined;
 			throw error;
 		});
+
 		if (template === undefined) return;
 		nextPass();
 		const { result } = await template.recorder.render(
 			({ id }) => (Object.hasOwn(data, id) ? { value: data[id] } : undefined),
 			async () => template.render(null, pacer),
 		);
+
 		// A short template can ask for many iterations.
 		nextPass(text.includes("each") ? "withLongOutput" : undefined);
 		if (!("failed" in result)) return;

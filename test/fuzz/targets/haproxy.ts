@@ -1,5 +1,5 @@
 import { parseBackends, parseInfo, parseServers } from "../../../template/haproxy/parse-replies.ts";
-import { otherServers, parseSections, sectionText, extractStructure } from "../../../template/haproxy/section.ts";
+import { extractStructure, otherServers, parseSections, sectionText } from "../../../template/haproxy/section.ts";
 import { parseServerOptions } from "../../../template/haproxy/server-options.ts";
 import { catchExpected, type Target, withCode } from "../target.ts";
 

@@ -1,7 +1,7 @@
 import { compileInSteps, readPolicy } from "../../../agent/security/policy/index.ts";
 import { readConfig } from "../../../lib/hcl/index.ts";
 import { filesIn, filled } from "../samples.ts";
-import { inPasses, catchExpected, type Target } from "../target.ts";
+import { catchExpected, inPasses, type Target } from "../target.ts";
 
 const bytesMax = 512 * 1024;
 

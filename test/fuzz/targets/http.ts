@@ -1,5 +1,5 @@
 import { parseUint64 } from "../../../agent/http/handler/numbers.ts";
-import { cleanPath, checkRequestPath, routedPath, withoutOrigin } from "../../../agent/http/handler/paths.ts";
+import { checkRequestPath, cleanPath, routedPath, withoutOrigin } from "../../../agent/http/handler/paths.ts";
 import { parseQueryString, type Query } from "../../../agent/http/handler/query-string.ts";
 import { parseQuickRequest, withEscapedUrl } from "../../../agent/http/quick/quick-request.ts";
 import { tryParseDurationMs } from "../../../lib/duration.ts";
@@ -25,21 +25,25 @@ export const target: Target = {
 			if (again?.url !== quick.url || again.sizeBytes !== quick.sizeBytes)
 				throw new Error("the known head changes the request");
 		}
+
 		withEscapedUrl(input);
 		const [, url = ""] = input.toString("latin1").split(/[ \r\n]/, 2);
 		const [rawPath = "", search = ""] = withoutOrigin(url).split("?", 2);
 		const verdict = checkRequestPath(rawPath);
 		if (verdict.kind === "good") routedPath(url, verdict.path);
+
 		const query = parseQueryString(search);
 		nextPass();
 		if (verdict.kind === "moved" && cleanPath(verdict.location) !== verdict.location)
 			throw new Error("redirected twice");
 		if (query === undefined) return;
+
 		for (const name of ["index", "wait"]) {
 			nextPass();
 			tryParseDurationMs(query.first(name) ?? "");
 			catchExpected(() => parseUint64(query.first(name) ?? "", name), withCode("NUMBER_INVALID"));
 		}
+
 		if (search.length <= comparedMax) checkQuery(query, search);
 	},
 };

@@ -28,7 +28,10 @@ export const target: Target = {
 		yield '{"Name": "a", "PublicKey": "b", "Proof": "c", "ClockMs": 5}';
 	},
 	run(input) {
-		catchExpected(() => readSigningRequest(begin + input.toString("base64") + end), withCode("SIGNING_REQUEST_INVALID"));
+		catchExpected(
+			() => readSigningRequest(begin + input.toString("base64") + end),
+			withCode("SIGNING_REQUEST_INVALID"),
+		);
 		catchExpected(
 			() => decodeNames(input),
 			(error) => error.constructor === Error,

@@ -2,7 +2,7 @@ import { textInSteps } from "../../../agent/http/handler/body.ts";
 import { readExport } from "../../../lib/formats/kv-export.ts";
 import { bodyLimits, encodeJson, findJsonSyntaxError, parseBody, parseFirstJson } from "../../../lib/json/index.ts";
 import { filesIn, filled } from "../samples.ts";
-import { inPasses, catchExpected, type Target, withCode } from "../target.ts";
+import { catchExpected, inPasses, type Target, withCode } from "../target.ts";
 
 /** Larger inputs are only parsed, because the reference and the encoder need more time than the parser. */
 const comparedMax = 64 * 1024;
@@ -31,23 +31,28 @@ export const target: Target = {
 		catchExpected(() => inPasses(readExport(text, "f", bodyLimits), nextPass), withCode("KV_EXPORT_INVALID"));
 		if (input.length > comparedMax) return;
 		nextPass();
+
 		const mine = catchExpected(() => parseFirstJson(text), withCode("JSON_INVALID"));
 		nextPass();
 		const mistake = findJsonSyntaxError(text);
 		if (mistake !== undefined && mistake.offset > text.length) throw new Error("the mistake is behind the end");
 		nextPass();
+
 		const isStandard =
 			catchExpected(
 				() => JSON.parse(text) !== undefined,
 				() => true,
 			) === true;
 		const isTooDeep = mistake?.reason.includes("nested deeper") === true;
+
 		if (isStandard !== (mistake === undefined) && !isTooDeep)
 			throw new Error(`JSON.parse disagrees: ${mistake?.reason}`);
 		if (!isStandard || mine === undefined) return;
+
 		const standard: unknown = JSON.parse(text);
 		if (typeof standard === "string" && standard !== mine) throw new Error("the strings differ");
 		nextPass();
+
 		const encoded = encodeJson(mine);
 		const again = parseFirstJson(encoded);
 		nextPass();

@@ -30,6 +30,7 @@ export const target: Target = {
 		const query = { name: "geo", template, service } as unknown as PreparedQueryRecord;
 		const isRefusal = withCode("QUERY_INVALID");
 		const accepted = catchExpected(() => assertTemplate(query) ?? true, isRefusal);
+
 		nextPass();
 		if (accepted === true)
 			catchExpected(

@@ -39,11 +39,13 @@ export const target: Target = {
 			nextPass();
 			catchExpected(() => decodeResponse(kind, new Reader(input)), isMessageRefusal);
 		}
+
 		nextPass();
 		await scanInPasses(input, nextPass, withCode("LOG_CORRUPT", "LOG_FORMAT_UNKNOWN"));
 		nextPass();
 		await checkDamaged(input, nextPass);
 		nextPass();
+
 		// Checksums protect commands from corruption, so the strings in them are always valid JSON.
 		const isBroken = withCode("DATA_NEWER", "BYTES_CUT_SHORT", "BYTES_INVALID");
 		catchExpected(

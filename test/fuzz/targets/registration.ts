@@ -4,7 +4,7 @@ import { parseDeregistration, parseRegistration } from "../../../agent/registrat
 import { parseServiceRegistration, parseServiceRegistrations } from "../../../agent/registration/service-bodies.ts";
 import { parseBody } from "../../../lib/json/index.ts";
 import { filesIn, filled } from "../samples.ts";
-import { inPasses, catchExpected, type Target, withCode } from "../target.ts";
+import { catchExpected, inPasses, type Target, withCode } from "../target.ts";
 
 const bytesMax = 4 * 1024 * 1024;
 const rules = { source: "api", lenient: false, scriptChecks: true } as const;
@@ -23,12 +23,14 @@ export const target: Target = {
 			Number.POSITIVE_INFINITY,
 		))
 			yield* bodiesIn(file);
+
 		const node = '{"Node": "a", "Address": "b", ';
 		yield filled(1_500_000, `${node}"TaggedAddresses": {`, (number) => `"${number}":"a",`, '"a":"b"}}');
 		yield filled(1_000_000, `${node}"Checks": [`, (number) => `{"Name":"${number}"},`, '{"Name":"a"}]}');
 		yield filled(500_000, '{"Name": "web", "Tags": [', '"a",', '"a"]}');
 		yield filled(500_000, '{"Name": "web", "Checks": [', '{"TTL":"1s"},', "{}]}");
 		yield JSON.stringify({ Name: "web", Checks: Array(1024).fill({ HTTP: "http://a/", Interval: "1s" }) });
+
 		for (const [before, after] of [
 			['{"', '": 1}'],
 			['{"Name": "', '"}'],
@@ -39,6 +41,7 @@ export const target: Target = {
 			['{"Address": "a", "Node": "', '"}'],
 		])
 			for (const part of ["é", "1s"]) yield `${before}${part.repeat(bytesMax / 2 - 64)}${after}`;
+
 		const service = (number: number) => ({ Name: `web-${number}`, Tags: ["a", "b"], Check: { TTL: "10s" } });
 		yield JSON.stringify(Array.from({ length: 1000 }, (_, number) => service(number)));
 	},
@@ -46,6 +49,7 @@ export const target: Target = {
 		const text = catchExpected(() => inPasses(textInSteps(input), nextPass), withCode("TEXT_ENCODING"));
 		if (text === undefined) return;
 		nextPass();
+
 		const body = inPasses(parseBody(text), nextPass);
 		nextPass();
 		catchExpected(() => parseServiceRegistration(body, rules), isRefusal);

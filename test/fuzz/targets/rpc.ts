@@ -13,7 +13,7 @@ import {
 	writeValue,
 } from "../../../lib/msgpack/index.ts";
 import { vectors } from "../samples.ts";
-import { inPasses, catchExpected, type Target, withCode } from "../target.ts";
+import { catchExpected, inPasses, type Target, withCode } from "../target.ts";
 
 /** Request codecs are at even positions, and reply codecs at odd ones. */
 const codecs = Object.values(methods).flatMap(({ argument, reply }) => [argument, reply]) as Codec<unknown>[];
@@ -54,6 +54,7 @@ export const target: Target = {
 				}
 			}
 		}
+
 		const names = Object.fromEntries(Array.from({ length: 4096 }, (_, number) => [`a${number}`, ""]));
 		yield sample(methods.register.argument, { NodeMeta: names });
 		yield sample(methods.register.argument, { Checks: many(16_000, {}) });
@@ -67,27 +68,33 @@ export const target: Target = {
 			onBody: () => undefined,
 			onEnd: () => undefined,
 		});
+
 		catchExpected(() => {
 			for (let at = 0; at < input.length; at += windowBytes, nextPass())
 				frames.push(input.subarray(at, at + windowBytes));
 		}, withCode("YAMUX_INVALID"));
+
 		nextPass();
 		const type = (input[0] ?? 0) % codecs.length;
 		const codec = codecs[type] as Codec<unknown>;
 		const body = input.subarray(1);
 		const request = () => readInWindows(codec, body, nextPass);
 		const inSteps = () => inPasses(readInSteps(codec, new Reader(body)), nextPass);
+
 		if (body.length > comparedMax) return void catchExpected(type % 2 === 0 ? request : inSteps, isRefusal);
 		catchExpected(() => readValue(new Reader(body)), isRefusal);
 		nextPass();
+
 		const read = catchExpected(request, isRefusal);
 		if (read === undefined) return;
 		nextPass();
+
 		const encoded = encode(codec, read);
 		nextPass();
 		if (Buffer.compare(encoded, encode(codec, inSteps())) !== 0)
 			throw new Error("a message differs when it is read in steps");
 		nextPass();
+
 		const again = encode(codec, decode(codec, encoded));
 		if (Buffer.compare(encoded, again) !== 0) throw new Error("a message changes when it is sent again");
 	},

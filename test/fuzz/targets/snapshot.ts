@@ -6,7 +6,7 @@ import { recordTypes, writeRecord } from "../../../agent/fsm/snapshot-records.ts
 import { encodeConsulState } from "../../../agent/snapshot/consul/consul-state.ts";
 import type { SnapshotRecord } from "../../../agent/state/index.ts";
 import { decodeTar } from "../../../lib/formats/tar.ts";
-import { inPasses, catchExpected, type Target, withCode } from "../target.ts";
+import { catchExpected, inPasses, type Target, withCode } from "../target.ts";
 
 const isRefusal = withCode("SNAPSHOT_INVALID", "DATA_NEWER");
 

@@ -1,7 +1,7 @@
 import { findSyntaxError, syntaxes } from "../../../agent/http/routes/kv/syntax/index.ts";
 import { decodeText } from "../../../lib/text/index.ts";
 import { filesIn } from "../samples.ts";
-import { inPasses, catchExpected, type Target, withCode } from "../target.ts";
+import { catchExpected, inPasses, type Target, withCode } from "../target.ts";
 
 /** Fuzzes the web UI's syntax check, with text in any encoding. The first byte selects JSON, YAML, HCL or TOML. */
 export const target: Target = {

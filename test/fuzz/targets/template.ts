@@ -26,7 +26,10 @@ export const target: Target = {
 		const template = catchExpected(() => parse({ name: "t", text, functions: engineFunctions }), isExpected);
 		if (template === undefined) return;
 		nextPass();
-		catchExpected(() => template.execute({ functions: engineFunctions, budget: newBudget({ steps: 1000 }) }), isExpected);
+		catchExpected(
+			() => template.execute({ functions: engineFunctions, budget: newBudget({ steps: 1000 }) }),
+			isExpected,
+		);
 		nextPass(asksForLongOutput(text) ? "withLongOutput" : undefined);
 		const printed = String(template);
 		// The printed form cannot be parsed if a text ends with a brace: `{ {{- 1}}` becomes `{{{1}}`.

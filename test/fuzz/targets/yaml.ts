@@ -40,18 +40,22 @@ export const target: Target = {
 	run(input, nextPass) {
 		const text = input.toString();
 		const isExpected = (error: Error) => withCode("YAML_INVALID")(error) && /^f, line \d+: ./.test(error.message);
+
 		if (text.length > comparedMax) {
 			catchExpected(() => readYamlDocuments(text, { name: "f" }), isExpected);
 			return;
 		}
+
 		catchExpected(() => readYaml(text, { name: "f", rules: "v2" }), isExpected);
 		const values = catchExpected(() => readYamlDocuments(text, { name: "f", scalars: "source" }), isExpected);
 		if (values === undefined || differs.test(text)) return;
 		nextPass();
+
 		const documents = parseAllDocuments(text, { schema: "failsafe", version: "1.1", uniqueKeys: false });
 		nextPass();
 		if (!Array.isArray(documents) || documents.some(({ errors }) => errors.length > 0)) return;
 		if (documents.some(hasTwoNullKeys)) return;
+
 		const expected = JSON.stringify(documents.map(({ contents }) => shapeOfNode(contents)));
 		const found = JSON.stringify(values.map(shapeOf));
 		if (found !== expected) throw new Error(`${found} instead of ${expected}`);

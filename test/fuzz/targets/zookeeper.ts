@@ -39,6 +39,7 @@ function receive(chunks: readonly Buffer[]): void {
 	const client = zookeeper.createClient("127.0.0.1:1");
 	const connection = (client as unknown as { readonly connectionManager: Connection }).connectionManager;
 	let isOpen = true;
+
 	const socket = {
 		write: () => true,
 		setTimeout: () => undefined,
@@ -46,9 +47,11 @@ function receive(chunks: readonly Buffer[]): void {
 			isOpen = false;
 		},
 	};
+
 	connection.socket = socket;
 	connection.state = connecting;
 	guardReplies(connection as ReplyReceiver);
+
 	const wrong = send(client);
 	for (const chunk of chunks) if (isOpen) connection.onSocketData(chunk);
 	if (wrong.length > 0) throw new Error(`the result of ${wrong.join()} has another type`);

@@ -35,10 +35,12 @@ export async function realEngine(dir: string): Promise<Engine> {
 	const home = join(dir, "engine");
 	const script = (...words: readonly string[]) => succeed("bash", ["scripts/docker-engine.sh", ...words]);
 	await script("start", home, engineNumber);
+
 	const address = `unix://${home}/docker.sock`;
 	const env = { DOCKER_HOST: address };
 	const docker = (...words: readonly string[]) => succeed("docker", words, { env });
 	await succeed("bash", ["scripts/docker-images.sh"], { env, timeoutMs: 300_000 });
+
 	const options = ["-d", "--init", "--env=SERVICE_NAME=api"];
 	return {
 		address,
@@ -76,9 +78,11 @@ const portCount = 20_000;
 export function containerStore(engine: Engine, { client }: SoakAgent): Store {
 	const running = new Set<string>();
 	const versions = new Map<number, number>();
+
 	const remove = async (slot: string) => {
 		if (running.delete(slot)) await engine.die(`soak-${slot}`);
 	};
+
 	return {
 		name: "containers",
 		remove,

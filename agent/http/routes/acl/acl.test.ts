@@ -50,12 +50,14 @@ async function start() {
 		expandedToken: () =>
 			response({ token, policies: [policy], roles: [], defaultPolicy: "deny", downPolicy: "extend-cache" }),
 	};
+
 	const acl = new Proxy({} as AclEndpoints, {
 		get: (_, method: string) => async (asked: never) => {
 			calls.push([method, asked]);
 			return responses[method]?.(asked);
 		},
 	});
+
 	const { base } = await agent({}, { endpoints: openToAll({ acl } as Endpoints) });
 	const send = async (request: string, body?: unknown) => {
 		const [method = "", path = ""] = request.split(" ");
@@ -66,6 +68,7 @@ async function start() {
 		const text = await response.text();
 		return { status: response.status, body: text.startsWith("{") || text.startsWith("[") ? JSON.parse(text) : text };
 	};
+
 	return { send, calls };
 }
 
@@ -186,20 +189,24 @@ it("only failed logins are limited for each address, whatever a proxy's header s
 			throw new DiscoError("PERMISSION_DENIED", "Permission denied");
 		},
 	} as unknown as AclEndpoints;
+
 	// The clock is frozen, so that rate limits do not refill.
 	const clock = new FakeClock();
 	const { base } = await agent({}, { endpoints: openToAll({ acl } as Endpoints), clock });
+
 	const login = async (BearerToken: string, from: string) => {
 		const body = JSON.stringify({ AuthMethod: "ci", BearerToken });
 		const headers = { "X-Forwarded-For": from };
 		const response = await fetch(`${base}/v1/acl/login`, { method: "POST", headers, body });
 		return [response.status, await response.text()];
 	};
+
 	for (let count = 0; count < 10; count++) expect((await login("wrong", `10.0.0.${count}`))[0]).toBe(403);
 	const after = vi.spyOn(clock, "after");
 	const refused = login("wrong", "10.0.0.99");
 	await expect.poll(() => after).toHaveBeenCalledWith(1_000, expect.anything());
 	for (let count = 0; count < 15; count++) expect((await login("valid", "10.0.0.1"))[0]).toBe(200);
+
 	clock.advance(1_000);
 	expect(await refused).toEqual([429, expect.stringContaining("10 logins from 127.0.0.1 failed")]);
 });
@@ -211,11 +218,13 @@ it("/v1/internal/acl/authorize asks about the caller's own permissions", async (
 	};
 	const permissions = { permissionsOf: () => ({ accessorId: "a", permissions: authorizer }) };
 	const { base } = await agent({}, { endpoints: openToAll({ acl: {} } as Endpoints), permissions });
+
 	const ask = async (questions: unknown) => {
 		const body = JSON.stringify(questions);
 		const response = await fetch(`${base}/v1/internal/acl/authorize`, { method: "POST", body });
 		return [response.status, await response.text()];
 	};
+
 	const question = { Resource: "key", Segment: "a", Access: "read" };
 	expect(await ask([question, { Resource: "operator", Access: "write" }])).toEqual([
 		200,

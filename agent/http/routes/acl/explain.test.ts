@@ -24,14 +24,17 @@ async function start() {
 	const { endpoints: own, acl, store, clock } = await startAclServer();
 	const rules = 'key_prefix "app/" { policy = "read" }\nkey "app/secret" { policy = "deny" }';
 	await acl.setPolicy(policy("web", { rules }), management);
+
 	const web = await acl.setToken(token({ policies: [{ name: "web" }] }), true, management);
 	for (const key of ["app/a", "app/b", "app/secret"]) {
 		await own.kv.write({ operation: "set", key, value: new Uint8Array(), flags: 0n }, management);
 	}
+
 	const parts = { datacenter: "dc1", clock, defaultPolicy: "deny", hash: String } as const;
 	const permissions = createServerPermissions({ ...parts, tables: () => store.acl });
 	const guard = { datacenter: "dc1", permissions, state: store, filters: responseFilters, keyListPolicy: false };
 	const { base, server } = await agent({}, { permissions, endpoints: guardEndpoints(own, guard) });
+
 	async function explain(question: object, secret = initialManagement) {
 		const response = await fetch(`${base}/v1/acl/explain`, {
 			method: "POST",
@@ -41,6 +44,7 @@ async function start() {
 		const text = await response.text();
 		return response.status === 200 ? JSON.parse(text) : `${response.status} ${text}`;
 	}
+
 	return { explain, web, store, server };
 }
 
@@ -53,14 +57,17 @@ it("explains what a request lacks, and writes nothing", async () => {
 		Needs: [{ Permission: "key:write", Name: "app/a", Allowed: false, Rule: { Policy: "policy web", Line: 1 } }],
 		Token: { AccessorID },
 	});
+
 	const allowed = await explain({ Method: "DELETE", Path: "/v1/kv/app/?recurse" });
 	expect(allowed).toMatchObject({ Allowed: true, Needs: [{ Permission: "key:write-prefix", Name: "app/" }] });
 	expect(withoutPause(store.kvList("app/")).value).toHaveLength(3);
+
 	const registration = { Node: "n9", Address: "a", Service: { Service: "web" } };
 	const register = { Method: "PUT", Path: "/v1/catalog/register", Body: JSON.stringify(registration) };
 	expect((await explain({ AccessorID, ...register })).Smallest).toBe(
 		'service "web" { policy = "write" }\nnode "n9" { policy = "write" }',
 	);
+
 	const operations = [{ KV: { Verb: "set", Key: "b" } }, { KV: { Verb: "get", Key: "app/a" } }];
 	const txn = await explain({ AccessorID, Method: "PUT", Path: "/v1/txn", Body: JSON.stringify(operations) });
 	expect(txn).toMatchObject({ Allowed: false, Smallest: 'key "b" { policy = "write" }' });

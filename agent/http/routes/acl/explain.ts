@@ -1,6 +1,6 @@
 import { inSlices } from "../../../../lib/async/in-slices.ts";
 import type { Steps } from "../../../../lib/async/steps.ts";
-import { listOf, objectOf, text, bodyText } from "../../../../lib/json/index.ts";
+import { bodyText, listOf, objectOf, text } from "../../../../lib/json/index.ts";
 import {
 	type AclEndpoints,
 	type AclExpandedToken,
@@ -25,7 +25,7 @@ import { badRequest } from "../../handler/failures.ts";
 import { readOptions } from "../../handler/read-options.ts";
 import { json, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
-import { type DryRunResult, needsServer, dryRunRequest } from "./dry-run.ts";
+import { type DryRunResult, dryRunRequest, needsServer } from "./dry-run.ts";
 import { aclNotFound, aclOperation } from "./family.ts";
 import type { PermissionChecks } from "./recorder.ts";
 

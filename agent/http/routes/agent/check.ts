@@ -2,10 +2,10 @@ import type { CheckStatus } from "../../../../lib/api/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import { anything, decodeBody, objectOf, text } from "../../../../lib/json/index.ts";
 import {
+	assertScriptsAllowed,
 	checkFields,
 	parseStatus,
 	type RegistrationRules,
-	assertScriptsAllowed,
 	standaloneCheck,
 } from "../../../registration/index.ts";
 import { authorize } from "../../handler/authorize.ts";

@@ -36,7 +36,12 @@ export const agentHealthRoutes: readonly Route[] = [
 
 type AggregatedHealth = "passing" | "warning" | "critical" | "maintenance";
 
-const httpStatusByHealth: Readonly<Record<AggregatedHealth, number>> = { passing: 200, warning: 429, critical: 503, maintenance: 503 };
+const httpStatusByHealth: Readonly<Record<AggregatedHealth, number>> = {
+	passing: 200,
+	warning: 429,
+	critical: 503,
+	maintenance: 503,
+};
 /** Ordered from best to worst. */
 const severity: readonly AggregatedHealth[] = ["passing", "warning", "critical", "maintenance"];
 
@@ -51,7 +56,13 @@ function byId(request: ApiRequest, context: Context): Reply {
 	authorize(request, { resource: "service", access: "read" }, service.content.service);
 	const checks = relevantChecks(service, context);
 	const aggregated = aggregate(checks);
-	return healthReply(request, httpStatusByHealth[aggregated], aggregated, aggregated, entryJson(service, checks, context));
+	return healthReply(
+		request,
+		httpStatusByHealth[aggregated],
+		aggregated,
+		aggregated,
+		entryJson(service, checks, context),
+	);
 }
 
 function byName(request: ApiRequest, context: Context): Reply {
@@ -78,7 +89,9 @@ function relevantChecks(service: LocalService, { local }: Context): readonly Loc
 }
 
 function aggregate(checks: readonly LocalCheck[]): AggregatedHealth {
-	return worstHealth(checks.map(({ current }) => (isMaintenanceCheck(current.checkId) ? "maintenance" : current.status)));
+	return worstHealth(
+		checks.map(({ current }) => (isMaintenanceCheck(current.checkId) ? "maintenance" : current.status)),
+	);
 }
 
 function worstHealth(all: readonly AggregatedHealth[]): AggregatedHealth {

@@ -1,14 +1,14 @@
 import type { Encodable } from "../../../../lib/json/index.ts";
 import {
 	type Aggregate,
-	contentTypes,
 	buildMetricFamilies,
-	reportToFamilies,
+	contentTypes,
+	formatMetrics,
 	type Labels,
 	type MetricsReport,
-	formatMetrics,
 	processMetrics,
 	processReadings,
+	reportToFamilies,
 	type TextFormat,
 	unusedFamilies,
 } from "../../../../lib/metrics/index.ts";
@@ -77,7 +77,11 @@ function asText(options: MetricsOptions, format: TextFormat): Reply {
 
 	const report = visibleReport(options);
 	const unused = unusedFamilies(report, prefix).filter(({ path = "" }) => options.isShown?.(path) ?? true);
-	const families = [...reportToFamilies(report, prefix), ...unused, ...buildMetricFamilies(processMetrics, processReadings())];
+	const families = [
+		...reportToFamilies(report, prefix),
+		...unused,
+		...buildMetricFamilies(processMetrics, processReadings()),
+	];
 	const text = formatMetrics(families, format);
 
 	return {

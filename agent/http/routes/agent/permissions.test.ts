@@ -30,6 +30,7 @@ const withRules = (rules: string) => (rules === "" ? {} : { "X-Consul-Token": en
 async function start(parts: Partial<HttpServerOptions> = {}) {
 	const decoded: PermissionsSource = { permissionsOf: (token) => permissions.permissionsOf(decodeURIComponent(token)) };
 	const { base } = await agent({}, { permissions: decoded, tokens: noAgentTokens, ...parts });
+
 	const ask = async (request: string, rules: string) => {
 		const [method = "", path = "", ...body] = request.split(" ");
 		const response = await fetch(`${base}${path}`, {
@@ -39,10 +40,12 @@ async function start(parts: Partial<HttpServerOptions> = {}) {
 		});
 		return { status: response.status, text: await response.text(), headers: response.headers };
 	};
+
 	for (const service of ["web", "db"]) {
 		const body = JSON.stringify({ Name: service, ID: `${service}1`, Check: { CheckID: `c-${service}`, TTL: "1h" } });
 		await ask(`PUT /v1/agent/service/register ${body}`, "everything");
 	}
+
 	await ask('PUT /v1/agent/check/register {"Name":"c-node","TTL":"1h"}', "everything");
 	return ask;
 }
@@ -179,6 +182,7 @@ describe("a token that loses its permissions during a request", () => {
 				return { accessorId: "a1", permissions: compilePermissions([], isAllowed ? "allow" : "deny") };
 			},
 		};
+
 		const logs: ((line: string) => void)[] = [];
 		const logger = {
 			...silentLogger,
@@ -187,6 +191,7 @@ describe("a token that loses its permissions during a request", () => {
 				return () => undefined;
 			},
 		};
+
 		const clock = new FakeClock();
 		const { base } = await agent({}, { permissions: revocable, logger, clock });
 		const register = (port: number) =>
@@ -194,6 +199,7 @@ describe("a token that loses its permissions during a request", () => {
 				method: "PUT",
 				body: JSON.stringify({ Name: "web", Port: port }),
 			});
+
 		await register(1);
 		return { base, clock, logs, register, state };
 	}

@@ -44,7 +44,10 @@ async function join({ item, query }: ApiRequest, { local, pool }: Context): Prom
 }
 
 /** Returns whether `text` is the member's gossip address: `IP`, `IP:PORT` or `[IP]:PORT`. */
-function isMemberAddress(text: string, { address, port }: { readonly address: string; readonly port: number }): boolean {
+function isMemberAddress(
+	text: string,
+	{ address, port }: { readonly address: string; readonly port: number },
+): boolean {
 	const host = address.includes(":") ? `[${address}]` : address;
 	return text === address || text === `${host}:${port}`;
 }
@@ -53,7 +56,10 @@ function isMemberAddress(text: string, { address, port }: { readonly address: st
  * Returns the WAN pool. Fails with `notServerMessage` (Consul's text) on a client agent, and with a different message
  * on a server that has no WAN pool.
  */
-function wanPool({ local, pool }: { local: LocalAgent; pool: MemberPool | undefined }, notServerMessage: string): WanPool {
+function wanPool(
+	{ local, pool }: { local: LocalAgent; pool: MemberPool | undefined },
+	notServerMessage: string,
+): WanPool {
 	const [self] = local.members();
 	if (self?.tags["role"] !== "consul") throw new DiscoError("WAN_POOL_MISSING", notServerMessage);
 	if (pool?.wan !== undefined) return pool.wan;

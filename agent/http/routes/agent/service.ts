@@ -82,7 +82,10 @@ async function register(request: ApiRequest, context: Context): Promise<Reply> {
 
 /** Registers all of the services or none of them. Every service is parsed and authorized before any is registered. */
 async function registerAll(request: ApiRequest, context: Context): Promise<Reply> {
-	const registrations = await inSlices(parseServiceRegistrations(jsonBody(request), registrationRules(context)), context.clock);
+	const registrations = await inSlices(
+		parseServiceRegistrations(jsonBody(request), registrationRules(context)),
+		context.clock,
+	);
 	for (const each of registrations) authorizeRegistration(request, context, each);
 	await Promise.all(registrations.map((each) => registerOne(request, context, each)));
 	return empty();

@@ -33,9 +33,11 @@ it("lists, copies, deletes and restores keys, also those that do not fit into a 
 		{ Entries: [{ Name: "a//", Count: 1 }], Next: "a//", Total: 2 },
 	]);
 	expect(await get("/v1/disco/keys/?search=LONG&values")).toMatchObject([200, { Entries: [{ Line: "long" }] }]);
+
 	const copied = { New: ["b//b", "b/c"], Changed: [], Equal: [], Deleted: [] };
 	expect(await send("/v1/disco/kv-copy/a/?to=b/&dry")).toEqual([200, { Index: 0, ...copied }]);
 	expect(await send("/v1/disco/kv-copy/a/?to=b/")).toMatchObject([200, copied]);
+
 	const [, deleted] = await send("/v1/disco/kv-delete", ["a/", "b/c"]);
 	expect(deleted).toMatchObject({ Deleted: ["a//b", "a/c", "b/c"] });
 	expect(await send(`/v1/disco/kv-undo?index=${deleted.Index}`)).toMatchObject([200, { New: deleted.Deleted }]);

@@ -1,6 +1,7 @@
 import { DiscoError } from "../../../../lib/errors.ts";
 import {
 	anything,
+	bodyText,
 	type Decoded,
 	type Decoder,
 	type JsonBody,
@@ -9,7 +10,6 @@ import {
 	objectOf,
 	schemaOf,
 	text,
-	bodyText,
 	unsigned64,
 	withSchema,
 } from "../../../../lib/json/index.ts";

@@ -49,7 +49,9 @@ async function configuration(request: ApiRequest, { endpoints }: Context): Promi
 async function setConfiguration(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	const content = decodeBodyOr("Error parsing autopilot config", jsonBody(request), autopilotInput);
 	const index = parseCas(request);
-	return json(await requireFamily(endpoints, "operator").setAutopilotConfiguration(content, index, writeOptions(request)));
+	return json(
+		await requireFamily(endpoints, "operator").setAutopilotConfiguration(content, index, writeOptions(request)),
+	);
 }
 
 function parseCas({ query }: ApiRequest): number | undefined {

@@ -40,7 +40,10 @@ async function usage(request: ApiRequest, { endpoints, config, logger }: Context
 			}),
 	);
 
-	return json({ Usage: new Map([[requestedDatacenter, usageJson(own.value)], ...otherUsages.flat()]) }, indexHeaders(own));
+	return json(
+		{ Usage: new Map([[requestedDatacenter, usageJson(own.value)], ...otherUsages.flat()]) },
+		indexHeaders(own),
+	);
 }
 
 function usageJson(value: CatalogUsage) {

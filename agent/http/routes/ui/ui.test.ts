@@ -49,6 +49,7 @@ describe("the web UI", () => {
 			expect(compressed.headers.get("cache-control")).toContain("immutable");
 			expect(await compressed.text()).toBe("script");
 		}
+
 		const plain = await fetch(`${base}/ui/assets/main-1.js`, { headers: { "Accept-Encoding": "identity" } });
 		expect(plain.headers.get("content-encoding")).toBeNull();
 		expect(await plain.text()).toBe("script");

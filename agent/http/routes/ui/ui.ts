@@ -4,10 +4,10 @@ import { errorMessage } from "../../../../lib/errors.ts";
 import type { Encodable } from "../../../../lib/json/index.ts";
 import { version } from "../../../../lib/version.ts";
 import type { HttpServerOptions, UiOptions } from "../../handler/options.ts";
-import { visitorAddress } from "../../handler/visitors.ts";
 import { json, plainText, type Reply } from "../../handler/reply.ts";
 import { createRestrictions } from "../../handler/restrictions.ts";
 import type { ApiRequest, Route } from "../../handler/route.ts";
+import { visitorAddress } from "../../handler/visitors.ts";
 import { acceptsEncoding } from "../../wire/send.ts";
 
 const contentTypes: Readonly<Record<string, string>> = {

@@ -9,17 +9,17 @@ import {
 } from "../../../endpoints/index.ts";
 import { anonymousToken, hashPolicies } from "../../../security/policy/index.ts";
 import {
+	decodeTimeMs,
 	newRecord,
 	roleMsgpack,
 	type TokenMessage,
-	decodeTimeMs,
 	tokenMsgpack,
 	withoutHash,
 	zeroTimeMs,
 } from "../../../structs/index.ts";
 import { methods } from "../../wire/methods.ts";
-import { sendRead, sendRawRead, type Caller, sendWrite } from "../caller.ts";
-import { decodeRole, decodeToken, decodeTokenUses, wireReferences, encodeTokenUses } from "./acl-convert.ts";
+import { type Caller, sendRawRead, sendRead, sendWrite } from "../caller.ts";
+import { decodeRole, decodeToken, decodeTokenUses, encodeTokenUses, wireReferences } from "./acl-convert.ts";
 
 /** Returns ACL endpoints that forward each call to a server. */
 export function aclClient(caller: Caller): AclEndpoints {
@@ -53,7 +53,8 @@ export function aclClient(caller: Caller): AclEndpoints {
 		async reportUses(uses, options) {
 			await sendWrite(caller, methods.reportAclUses, { Uses: encodeTokenUses(uses) }, options);
 		},
-		uses: (options) => sendRead(caller, methods.aclUses, { fields: {}, options, take: ({ Uses }) => decodeTokenUses(Uses) }),
+		uses: (options) =>
+			sendRead(caller, methods.aclUses, { fields: {}, options, take: ({ Uses }) => decodeTokenUses(Uses) }),
 		...policyClient(caller),
 		...roleClient(caller),
 		...tokenClient(caller),

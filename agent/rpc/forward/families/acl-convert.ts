@@ -31,7 +31,12 @@ export function decodeRole(message: RoleMessage): AclRole {
 
 export function decodeToken(message: TokenMessage): AclToken {
 	const { hash: _, expiresAfterMs: __, createdMs = 0, expiresMs, createIndex, modifyIndex, ...token } = message;
-	const content = { ...token, policies: withoutGeneratedLinks(token.policies), roles: withoutGeneratedLinks(token.roles), createdMs };
+	const content = {
+		...token,
+		policies: withoutGeneratedLinks(token.policies),
+		roles: withoutGeneratedLinks(token.roles),
+		createdMs,
+	};
 	return { ...content, ...(expiresMs === undefined ? {} : { expiresMs }), createIndex, modifyIndex };
 }
 

@@ -16,9 +16,9 @@ import { withPolicyHashes } from "../../../security/authorization/index.ts";
 import { recordContent, timeBytes, withoutHash } from "../../../structs/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
-import { toQueryMeta, toReadOptions, servedRead, toWriteOptions } from "../caller.ts";
+import { servedRead, toQueryMeta, toReadOptions, toWriteOptions } from "../caller.ts";
 import { checkPermissions } from "./acl-authorize.ts";
-import { roleForAgents, tokenForAgents, decodeTokenUses, encodeTokenUses } from "./acl-convert.ts";
+import { decodeTokenUses, encodeTokenUses, roleForAgents, tokenForAgents } from "./acl-convert.ts";
 
 const redactedSecret = "<hidden>";
 
@@ -77,7 +77,12 @@ function notFound(): DiscoError {
 }
 
 function tokensServed(acl: AclEndpoints, datacenter: string): ServedMethod[] {
-	const notExpanded = { ExpandedPolicies: null, ExpandedRoles: null, AgentACLDefaultPolicy: "", AgentACLDownPolicy: "" };
+	const notExpanded = {
+		ExpandedPolicies: null,
+		ExpandedRoles: null,
+		AgentACLDefaultPolicy: "",
+		AgentACLDownPolicy: "",
+	};
 
 	return [
 		served(methods.tokenRead, async (argument, call) => {

@@ -5,8 +5,13 @@ import type { AclEndpoints } from "../../../endpoints/index.ts";
  * it too. The caller can then use a new token here immediately. `untilStored` resolves when this server has stored all
  * changes up to an index.
  */
-export function waitForLocalAclWrites(leader: AclEndpoints, untilStored: (index: number) => Promise<void>): AclEndpoints {
-	async function waitUntilStored<Result extends { readonly modifyIndex: number }>(write: Promise<Result>): Promise<Result> {
+export function waitForLocalAclWrites(
+	leader: AclEndpoints,
+	untilStored: (index: number) => Promise<void>,
+): AclEndpoints {
+	async function waitUntilStored<Result extends { readonly modifyIndex: number }>(
+		write: Promise<Result>,
+	): Promise<Result> {
 		const result = await write;
 		await untilStored(result.modifyIndex);
 		return result;

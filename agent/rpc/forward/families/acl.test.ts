@@ -56,6 +56,7 @@ describe("a client", () => {
 				write,
 			),
 		);
+
 		expect((await acl.token(made.accessorId, read)).value).toEqual(made);
 		const questions: readonly ((to: AclEndpoints) => Promise<unknown>)[] = [
 			(to) => to.policy({ id }, read),
@@ -96,6 +97,7 @@ describe("a client", () => {
 			(to) => to.login({ authMethod: "none", bearerToken: "x", meta: {} }, write),
 			(to) => to.logout({ ...write, token: initialManagement }),
 		];
+
 		for (const [at, question] of questions.entries()) {
 			const expected = await during(outcomeOf(question(acl)));
 			expect(await during(outcomeOf(question(remote))), `question ${at}`).toEqual(expected);
@@ -120,10 +122,12 @@ describe("an agent of Consul", () => {
 			Token: secretId,
 			PolicyIDs,
 		});
+
 		expect(found.Policies?.map(({ rules }) => rules)).toEqual(["", expect.stringContaining('service "web"')]);
 		expect(await ask(methods.roleResolve, { Token: secretId, RoleIDs: [roleId] })).toMatchObject({
 			Roles: [{ id: roleId, policies: [{ id, name: "p" }] }],
 		});
+
 		const strange = ask(methods.policyResolve, { Token: secretId, PolicyIDs: [globalManagement.id] });
 		await expect(strange).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
 	});

@@ -1,5 +1,10 @@
 import { DiscoError, errorCode, errorMessage } from "../../../../lib/errors.ts";
-import { type AgentAction, type AgentsEndpoints, formatActionCommand, type Endpoints } from "../../../endpoints/index.ts";
+import {
+	type AgentAction,
+	type AgentsEndpoints,
+	type Endpoints,
+	formatActionCommand,
+} from "../../../endpoints/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import { type Caller, sendWrite, toWriteOptions } from "../caller.ts";

@@ -3,9 +3,9 @@ import { type CaEndpoints, type CaRoots, type Endpoints, rootDetails } from "../
 import { timeBytes } from "../../../structs/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
-import { sendRead, type Caller, sendWrite, toQueryMeta, servedRead, toWriteOptions } from "../caller.ts";
-import { autoEncryptOff } from "./unsupported-methods.ts";
+import { type Caller, sendRead, sendWrite, servedRead, toQueryMeta, toWriteOptions } from "../caller.ts";
 import { signConsulCsr } from "./signing-requests.ts";
+import { autoEncryptOff } from "./unsupported-methods.ts";
 
 /**
  * The TLS settings that a server sends to Consul's client agents together with their first certificate

@@ -12,11 +12,11 @@ import {
 import type { InstanceRecord, TaggedService } from "../../../state/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
-import { sendRead, type Caller, sendWrite, servedRead, toWriteOptions } from "../caller.ts";
+import { type Caller, sendRead, sendWrite, servedRead, toWriteOptions } from "../caller.ts";
 import { listedInstance } from "./convert.ts";
 import { nearestFirst } from "./near.ts";
 import { deregistrationFromWire, registrationFromWire, wireDeregistration, wireRegistration } from "./registration.ts";
-import { metaFilter, serviceFields, requestedTags } from "./service-request.ts";
+import { metaFilter, requestedTags, serviceFields } from "./service-request.ts";
 
 export function catalogClient(caller: Caller): CatalogEndpoints {
 	return {
@@ -117,7 +117,11 @@ export function catalogServed(
 				const { ServiceName, ServiceAddress, NodeMetaFilters } = argument;
 				const pending =
 					ServiceAddress === "" || health.byAddress === undefined
-						? catalog.service(ServiceName, { ...options, ...nodeMetaOption(NodeMetaFilters), ...requestedTags(argument) })
+						? catalog.service(ServiceName, {
+								...options,
+								...nodeMetaOption(NodeMetaFilters),
+								...requestedTags(argument),
+							})
 						: health.byAddress(ServiceAddress, options);
 				const reply = await filterResult(pending, argument, filters?.catalogService);
 				return nearestFirst(endpoints, argument, reply, (each) => each.node.node);

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { listOf, number, text } from "../../../../lib/json/index.ts";
-import { parseCheckedJson, objectWith } from "./checked-json.ts";
+import { objectWith, parseCheckedJson } from "./checked-json.ts";
 
 const check = listOf(objectWith({ Name: text }, { Count: number }));
 

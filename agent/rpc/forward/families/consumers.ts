@@ -10,25 +10,37 @@ import type {
 import { DiscoError, errorCode, errorMessage } from "../../../../lib/errors.ts";
 import { boolean, listOf, number, parseFirstJson, text } from "../../../../lib/json/index.ts";
 import {
-	routeTrafficBody,
 	parseSubject,
 	parseTrafficQuestion,
+	routeTrafficBody,
+	toBalancerTurn,
 	turnBody,
 	turnBytesMax,
-	toBalancerTurn,
 } from "../../../datacenter/index.ts";
 import type { ConsumerEndpoints, Endpoints } from "../../../endpoints/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
-import { sendRead, type Caller, sendWrite, servedRead, toWriteOptions } from "../caller.ts";
-import { parseCheckedJson, typedFields, objectWith } from "./checked-json.ts";
+import { type Caller, sendRead, sendWrite, servedRead, toWriteOptions } from "../caller.ts";
+import { objectWith, parseCheckedJson, typedFields } from "./checked-json.ts";
 
 /** Maximum number of traces in a reply. */
 const tracesMax = 1_000;
 
 const fileFields = typedFields(text, "Name", "Destination", "State", "ChangedAt");
 const consumer = objectWith({
-	...typedFields(text, "Kind", "Client", "ClientID", "Host", "Address", "Node", "Service", "Request", "Since", "LastSeen"),
+	...typedFields(
+		text,
+		"Kind",
+		"Client",
+		"ClientID",
+		"Host",
+		"Address",
+		"Node",
+		"Service",
+		"Request",
+		"Since",
+		"LastSeen",
+	),
 	Files: listOf(objectWith(fileFields)),
 });
 

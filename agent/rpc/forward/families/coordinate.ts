@@ -5,7 +5,7 @@ import type { CoordinateRecord } from "../../../state/index.ts";
 import { type CoordinateMessage, toCoordinateRecords } from "../../../structs/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
-import { sendRead, type Caller, sendWrite, servedRead, toWriteOptions } from "../caller.ts";
+import { type Caller, sendRead, sendWrite, servedRead, toWriteOptions } from "../caller.ts";
 
 export function coordinateClient(caller: Caller): CoordinateEndpoints {
 	const nodes: CoordinateEndpoints["nodes"] = (options) =>
@@ -16,7 +16,8 @@ export function coordinateClient(caller: Caller): CoordinateEndpoints {
 			await sendWrite(caller, methods.coordinateUpdate, { Node: node, Segment: segment, Coord: coordinate }, options);
 		},
 		nodes,
-		node: (name, options) => sendRead(caller, methods.nodeCoordinates, { fields: { Node: name }, options, take: coordinatesFromWire }),
+		node: (name, options) =>
+			sendRead(caller, methods.nodeCoordinates, { fields: { Node: name }, options, take: coordinatesFromWire }),
 		async datacenters() {
 			const argument = { ...methods.coordinateDatacenters.argument.zero, Datacenter: caller.datacenter };
 			const all = await caller.call(methods.coordinateDatacenters, argument, { isRead: true, waitMs: 0 });

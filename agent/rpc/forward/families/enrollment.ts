@@ -5,7 +5,7 @@ import type { Endpoints, EnrollmentEndpoints, FollowReport, WriteOptions } from 
 import { decodeBoundJoinRequest, decodeJoinToken } from "../../../security/identity/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
-import { sendRead, type Caller, sendWrite, servedRead, toWriteOptions } from "../caller.ts";
+import { type Caller, sendRead, sendWrite, servedRead, toWriteOptions } from "../caller.ts";
 
 type MethodName = Exclude<keyof EnrollmentEndpoints, "follow">;
 

@@ -3,11 +3,11 @@ import { type Endpoints, filterResult, type HealthEndpoints, type ResultFilters 
 import type { CheckRecord, InstanceRecord } from "../../../state/index.ts";
 import { methods } from "../../wire/methods.ts";
 import type { ServedMethod } from "../../wire/rpc.ts";
-import { sendRead, type Caller, servedRead } from "../caller.ts";
+import { type Caller, sendRead, servedRead } from "../caller.ts";
 import { nodeMetaOption } from "./catalog.ts";
 import { instanceRecord, wireInstance } from "./convert.ts";
 import { nearestFirst } from "./near.ts";
-import { metaFilter, serviceFields, requestedTags } from "./service-request.ts";
+import { metaFilter, requestedTags, serviceFields } from "./service-request.ts";
 
 export function healthClient(caller: Caller): HealthEndpoints {
 	return {
@@ -51,7 +51,11 @@ function isPassing({ checks }: InstanceRecord): boolean {
 	return checks.every(({ status }) => status === "passing");
 }
 
-function checksFromWire({ HealthChecks }: { readonly HealthChecks: readonly CheckRecord[] | null }): readonly CheckRecord[] {
+function checksFromWire({
+	HealthChecks,
+}: {
+	readonly HealthChecks: readonly CheckRecord[] | null;
+}): readonly CheckRecord[] {
 	return HealthChecks ?? [];
 }
 

@@ -14,7 +14,7 @@ import type { InstanceRecord, NodeInfoRecord } from "../../../state/index.ts";
 import type { WireHealthCount, WireNodeInfo } from "../../wire/catalog-structs.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
-import { sendRead, type Caller, toQueryMeta, servedRead } from "../caller.ts";
+import { type Caller, sendRead, servedRead, toQueryMeta } from "../caller.ts";
 import { instanceRecord, wireInstance } from "./convert.ts";
 import type { EncodedEvent } from "./event.ts";
 import { summariesClient, summariesServed } from "./summaries.ts";
@@ -23,7 +23,8 @@ import { summariesClient, summariesServed } from "./summaries.ts";
 const unknownMethodPrefix = "rpc: can't find";
 
 export function internalClient(caller: Caller): InternalEndpoints {
-	const nodeInfoDecoder = (datacenter: string) => (info: WireNodeInfo) => nodeInfoFromWire(info, datacenter || caller.datacenter);
+	const nodeInfoDecoder = (datacenter: string) => (info: WireNodeInfo) =>
+		nodeInfoFromWire(info, datacenter || caller.datacenter);
 
 	const dumps: Pick<InternalEndpoints, "serviceDump" | "nodeDump"> = {
 		serviceDump: (options) =>
@@ -104,7 +105,8 @@ function dumpsServed(internal: InternalEndpoints, { filters }: { readonly filter
 			({ Since }, options) => internal.serviceChanges(Since, options),
 			(changes) => {
 				// This server forwarded the request to an older leader, which does not have the method.
-				if (changes === undefined) throw new DiscoError("RPC_FAILED", `${unknownMethodPrefix} method Disco.ServiceChanges`);
+				if (changes === undefined)
+					throw new DiscoError("RPC_FAILED", `${unknownMethodPrefix} method Disco.ServiceChanges`);
 				return changes;
 			},
 		),

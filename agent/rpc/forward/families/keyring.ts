@@ -62,7 +62,10 @@ export function createKeyringEndpoint(deps: {
 	function isRemovedFromWan(member: string, removed: ReadonlySet<string>): boolean {
 		const dotIndex = member.lastIndexOf(".");
 		const datacenter = member.slice(dotIndex + 1);
-		return removed.has(datacenterEntry(datacenter)) || (datacenter === ownDatacenter && removed.has(member.slice(0, dotIndex)));
+		return (
+			removed.has(datacenterEntry(datacenter)) ||
+			(datacenter === ownDatacenter && removed.has(member.slice(0, dotIndex)))
+		);
 	}
 
 	async function queryPool(pool: KeyringPool, isWan: boolean, question: KeyringQuestion): Promise<KeyringPoolReport> {

@@ -3,7 +3,7 @@ import type { Author, KvChange, KvEndpoints, KvPage, KvPageEntry, WriteOptions }
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import type { WireKvChange, WireKvPageEntry } from "../../wire/structs.ts";
-import { sendRead, type Caller, sendWrite, servedRead, toWriteOptions } from "../caller.ts";
+import { type Caller, sendRead, sendWrite, servedRead, toWriteOptions } from "../caller.ts";
 
 /** Returns the KV methods that only disco has. */
 export function discoKvClient(caller: Caller): Required<Pick<KvEndpoints, "page" | "change">> {

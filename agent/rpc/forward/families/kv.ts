@@ -6,7 +6,7 @@ import { type KvEntry, keyMsgpack, toKvRecord } from "../../../structs/index.ts"
 import { methods } from "../../wire/methods.ts";
 import type { ServedMethod } from "../../wire/rpc.ts";
 import { served } from "../../wire/rpc.ts";
-import { sendRead, type Caller, sendWrite, servedRead, toWriteOptions } from "../caller.ts";
+import { type Caller, sendRead, sendWrite, servedRead, toWriteOptions } from "../caller.ts";
 import { discoKvClient, discoKvServed, originFields, originOptions } from "./kv-disco.ts";
 
 const noBytes = new Uint8Array();
@@ -77,7 +77,10 @@ export function kvServed({ kv }: Endpoints): ServedMethod[] {
 	return [
 		served(methods.kvApply, async (argument) => {
 			const { Op, DirEnt } = argument;
-			const written = await kv.write(writeFromWire(Op, DirEnt), { ...toWriteOptions(argument), ...originOptions(argument) });
+			const written = await kv.write(writeFromWire(Op, DirEnt), {
+				...toWriteOptions(argument),
+				...originOptions(argument),
+			});
 			return conditionalOperations.has(Op) && written;
 		}),
 		servedRead(

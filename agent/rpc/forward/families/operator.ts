@@ -7,7 +7,7 @@ import { newRecord, timeBytes } from "../../../structs/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import type { autopilotHealth, autopilotState, usage } from "../../wire/structs.ts";
-import { sendRead, sendRawRead, type Caller, sendWrite, toReadOptions, servedRead, toWriteOptions } from "../caller.ts";
+import { type Caller, sendRawRead, sendRead, sendWrite, servedRead, toReadOptions, toWriteOptions } from "../caller.ts";
 import { keyringClient } from "./keyring.ts";
 
 type WireHealth = Infer<typeof autopilotHealth>;

@@ -2,11 +2,11 @@ import { flatMapInSteps } from "../../../../lib/async/steps.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import type { Infer } from "../../../../lib/msgpack/index.ts";
 import type { Endpoints, QueryEndpoints, QuerySource } from "../../../endpoints/index.ts";
-import { recordContent, newRecord, queryMsgpack } from "../../../structs/index.ts";
+import { newRecord, queryMsgpack, recordContent } from "../../../structs/index.ts";
 import { querySource } from "../../wire/common.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
-import { sendRead, type Caller, sendWrite, toQueryMeta, toReadOptions, servedRead, toWriteOptions } from "../caller.ts";
+import { type Caller, sendRead, sendWrite, servedRead, toQueryMeta, toReadOptions, toWriteOptions } from "../caller.ts";
 import { instanceRecord, wireInstance } from "./convert.ts";
 
 type WireSource = Infer<typeof querySource>;
@@ -177,7 +177,8 @@ function sourceFromWire(
 	{ Source, Agent }: { readonly Source: WireSource; readonly Agent: WireSource },
 	ownDatacenter: string,
 ): QuerySource {
-	const localNodeName = ({ Datacenter, Node }: WireSource) => (Datacenter === "" || Datacenter === ownDatacenter ? Node : "");
+	const localNodeName = ({ Datacenter, Node }: WireSource) =>
+		Datacenter === "" || Datacenter === ownDatacenter ? Node : "";
 	return {
 		agentNode: localNodeName(Agent),
 		...(localNodeName(Source) === "" ? {} : { near: Source.Node }),

@@ -1,7 +1,7 @@
 import type { Infer } from "../../../../lib/msgpack/index.ts";
 import { completeDeregistration, completeRegistration } from "../../../registration/index.ts";
 import type { Deregistration, Registration } from "../../../state/index.ts";
-import { recordContent, newRecord } from "../../../structs/index.ts";
+import { newRecord, recordContent } from "../../../structs/index.ts";
 import type { deregisterRequest, registerRequest } from "../../wire/catalog-structs.ts";
 
 type RegisterRequest = Infer<typeof registerRequest>;

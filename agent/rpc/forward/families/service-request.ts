@@ -22,7 +22,9 @@ export function metaFilter({ nodeMeta }: { readonly nodeMeta?: StringMap }) {
 }
 
 /** Returns the tags that an instance must have. Clients before Consul 1.2 send only one, as `ServiceTag`. */
-export function requestedTags({ TagFilter, ServiceTag, ServiceTags }: ServiceRequest): { readonly tags?: readonly string[] } {
+export function requestedTags({ TagFilter, ServiceTag, ServiceTags }: ServiceRequest): {
+	readonly tags?: readonly string[];
+} {
 	if (!TagFilter) return {};
 	return { tags: ServiceTag === "" ? (ServiceTags ?? []) : [ServiceTag] };
 }

@@ -6,7 +6,7 @@ import { recordContent, type SessionMessage, sessionMsgpack, toSessionRecord } f
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import type { indexedLocks } from "../../wire/structs.ts";
-import { sendRead, type Caller, sendWrite, toQueryMeta, servedRead, toWriteOptions } from "../caller.ts";
+import { type Caller, sendRead, sendWrite, servedRead, toQueryMeta, toWriteOptions } from "../caller.ts";
 
 /** The default checks of a session whose request lists none. The agent fills them in, because the server does not. */
 const nodeChecksDefault = ["serfHealth"];
@@ -36,7 +36,8 @@ export function sessionClient(caller: Caller): SessionEndpoints {
 		},
 		get: (id, options) => sendRead(caller, methods.sessionGet, { fields: idFields(id), options, take: firstSession }),
 		list: (options) => sendRead(caller, methods.sessionList, { fields: {}, options, take: allSessions }),
-		node: (name, options) => sendRead(caller, methods.sessionsOfNode, { fields: { Node: name }, options, take: allSessions }),
+		node: (name, options) =>
+			sendRead(caller, methods.sessionsOfNode, { fields: { Node: name }, options, take: allSessions }),
 		locks: (options) => sendRead(caller, methods.sessionLocks, { fields: {}, options, take: locksFromWire }),
 		nodeChecksOf: (session) => session.nodeChecks,
 	};

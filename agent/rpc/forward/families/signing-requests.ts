@@ -29,7 +29,8 @@ export async function signConsulCsr(
 	if (secondUri !== undefined) throw invalidRequest("it has several URIs");
 
 	const { kind, datacenter, name } = parseSubject(uri);
-	if (datacenter !== ownDatacenter) throw invalidRequest(`it is for datacenter "${datacenter}", but this is datacenter "${ownDatacenter}"`);
+	if (datacenter !== ownDatacenter)
+		throw invalidRequest(`it is for datacenter "${datacenter}", but this is datacenter "${ownDatacenter}"`);
 
 	const isAgent = kind === "agent";
 	const signed = isAgent

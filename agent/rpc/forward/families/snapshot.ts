@@ -2,9 +2,9 @@ import type { Clock, Connection, Network } from "../../../../lib/env/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import { encode } from "../../../../lib/msgpack/index.ts";
 import {
+	consulErrorText,
 	type GuardedEndpoints,
 	type ReadOptions,
-	consulErrorText,
 	type SnapshotEndpoints,
 	type WriteOptions,
 } from "../../../endpoints/index.ts";

@@ -15,9 +15,9 @@ import {
 } from "../../../endpoints/index.ts";
 import { methods } from "../../wire/methods.ts";
 import type { ServedMethod } from "../../wire/rpc.ts";
-import { sendRead, type Caller, servedRead } from "../caller.ts";
-import { parseCheckedJson, typedFields, objectWith } from "./checked-json.ts";
-import { createListVersions, type ListDelta, applyListChanges } from "./list-versions.ts";
+import { type Caller, sendRead, servedRead } from "../caller.ts";
+import { objectWith, parseCheckedJson, typedFields } from "./checked-json.ts";
+import { applyListChanges, createListVersions, type ListDelta } from "./list-versions.ts";
 
 /** The number of lists that a caller caches. It needs one for each combination of datacenter and token. */
 const cachedListsMax = 32;

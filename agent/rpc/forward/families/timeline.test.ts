@@ -9,6 +9,7 @@ it("a client gets the same changes as the server", async () => {
 	const empty = { id: "", datacenter: "dc1", taggedAddresses: null, meta: null, skipNodeUpdate: false, checks: [] };
 	for (const node of ["a", "b", "c"])
 		await during(client.catalog.register({ ...empty, node, address: "10.0.0.9" }, write));
+
 	for (const question of [
 		{ limit: 2 },
 		{ limit: 9, node: "b", sinceMs: 1 },

@@ -4,7 +4,7 @@ import type { Endpoints, TimelineEndpoints } from "../../../endpoints/index.ts";
 import type { TimelineQuery, TimelineRecord } from "../../../state/index.ts";
 import { methods } from "../../wire/methods.ts";
 import type { ServedMethod } from "../../wire/rpc.ts";
-import { sendRead, type Caller, servedRead } from "../caller.ts";
+import { type Caller, sendRead, servedRead } from "../caller.ts";
 
 // Newer agents may send additional fields.
 const lenient = { ignoreUnknown: true };

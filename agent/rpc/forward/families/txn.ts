@@ -2,11 +2,18 @@ import { DiscoError } from "../../../../lib/errors.ts";
 import { isReadOnlyTxn } from "../../../datacenter/index.ts";
 import type { Endpoints, TxnEndpoints, TxnResponse } from "../../../endpoints/index.ts";
 import type { TxnOperation, TxnOutcome, TxnResult } from "../../../state/index.ts";
-import { recordContent, type KvEntry, keyMsgpack, toKvRecord, newRecord, sessionMsgpack } from "../../../structs/index.ts";
+import {
+	type KvEntry,
+	keyMsgpack,
+	newRecord,
+	recordContent,
+	sessionMsgpack,
+	toKvRecord,
+} from "../../../structs/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import type { WireTxnOperation, WireTxnResult } from "../../wire/structs.ts";
-import { sendRawRead, type Caller, sendWrite, toQueryMeta, toReadOptions, toWriteOptions } from "../caller.ts";
+import { type Caller, sendRawRead, sendWrite, toQueryMeta, toReadOptions, toWriteOptions } from "../caller.ts";
 
 const nanosecondsPerMs = 1e6;
 const noBytes = new Uint8Array();
@@ -99,7 +106,8 @@ function operationFromWire(operation: WireTxnOperation): TxnOperation {
 		return { kind: "kv", verb: KV.Verb, key, value: (value ?? noBytes).slice(), flags, index, session };
 	}
 
-	if (Node !== null) return { kind: "node", verb: Node.Verb, node: recordContent(Node.Node), index: Node.Node.modifyIndex };
+	if (Node !== null)
+		return { kind: "node", verb: Node.Verb, node: recordContent(Node.Node), index: Node.Node.modifyIndex };
 
 	if (Service !== null) {
 		const { Verb: verb, Node: node } = Service;

@@ -22,6 +22,7 @@ it("lets an agent join again only if the cluster did not admit it", async () => 
 	});
 	const config = { dataDir, nodeName: "s1", server: true, identity: {} };
 	const active = { current: () => ({ config }) } as unknown as ActiveConfig;
+
 	const joined = async (lacks: string, isMoving: boolean) => {
 		const report = {
 			stage: "offered",
@@ -31,8 +32,10 @@ it("lets an agent join again only if the cluster did not admit it", async () => 
 		const enrollment = { stage: async () => report } as unknown as EnrollmentEndpoints;
 		return joinCluster(token, { active, nodeId: "1", enrollment, pool: undefined });
 	};
+
 	await expect(joined("", false)).rejects.toThrow("it has already joined");
 	await expect(joined("it has not reported to the leader yet", true)).rejects.toThrow("it has already joined");
 	await expect(joined("it has not joined", false)).rejects.toMatchObject({ code: "JOIN_FAILED" });
+
 	rmSync(dataDir, { recursive: true });
 });

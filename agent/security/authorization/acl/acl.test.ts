@@ -120,12 +120,14 @@ describe("roles", () => {
 			}),
 			write,
 		);
+
 		expect(created).toMatchObject({
 			policies: [{ id, name: "P1" }],
 			serviceIdentities: [identity("web", "dc1", "dc2"), identity("api")],
 			nodeIdentities: [node],
 		});
 		expect((await acl.roles({ policy: id }, read)).value).toEqual([created]);
+
 		await acl.deletePolicy(id, write);
 		expect((await acl.role({ name: "R" }, read)).value?.policies).toEqual([]);
 		await acl.deleteRole(created.id, write);
@@ -163,12 +165,15 @@ describe("tokens", () => {
 		const { id } = await acl.setPolicy(policy("p"), write);
 		const created = await acl.setToken(token({ description: "d", policies: [{ id }, { name: "p" }] }), true, write);
 		expect(created.policies).toEqual([{ id, name: "p" }]);
+
 		const { accessorId, secretId } = created;
 		const changed = await acl.setToken(token({ accessorId, description: "e" }), false, write);
 		expect(changed).toMatchObject({ accessorId, secretId, description: "e", policies: [] });
+
 		const clone = await acl.cloneToken(accessorId, "", write);
 		expect(clone).toMatchObject({ description: "e", local: false });
 		expect(clone.secretId).not.toBe(secretId);
+
 		await acl.deleteToken(accessorId, write);
 		await acl.deleteToken(accessorId, write);
 		expect((await acl.token(accessorId, read)).value).toBeUndefined();
@@ -183,6 +188,7 @@ describe("tokens", () => {
 		await acl.setToken(token({ description: "a", policies: [{ id: policyId }] }), true, write);
 		await acl.setToken(token({ description: "b", roles: [{ id: roleId }], local: true }), true, write);
 		await acl.setToken(token({ description: "c", serviceIdentities: [identity] }), true, write);
+
 		const found = async (filter: Parameters<typeof acl.tokens>[0]) =>
 			(await acl.tokens(filter, read)).value.map(({ description }) => description).sort();
 		expect(await found({ policy: policyId })).toEqual(["a"]);
@@ -238,6 +244,7 @@ describe("tokens", () => {
 		await expect(change({ secretId: "allow" })).rejects.toThrow("Permission denied: Cannot modify root ACL");
 		await expect(change({ local: true })).rejects.toThrow(`Cannot toggle local mode of ${accessorId}`);
 		await expect(change({ authMethod: "x" })).rejects.toThrow(`Cannot change AuthMethod of ${accessorId}`);
+
 		const text = `Cannot change expiration time of ${accessorId}`;
 		await expect(change({ expiresAfterMs: 300_000 })).rejects.toThrow(text);
 		await expect(change({ expiresMs: expiresMs + 1 })).rejects.toThrow(text);

@@ -43,7 +43,13 @@ export function remoteTokenMapper(tables: () => AclTables): (secret: string) => 
 	};
 }
 
-function isDnsOnlyToken({ policies, roles, serviceIdentities, nodeIdentities, templatedPolicies }: AclTokenRecord): boolean {
+function isDnsOnlyToken({
+	policies,
+	roles,
+	serviceIdentities,
+	nodeIdentities,
+	templatedPolicies,
+}: AclTokenRecord): boolean {
 	const others = [policies, roles, serviceIdentities, nodeIdentities];
 	const [only, ...more] = templatedPolicies;
 	return only?.template === template && more.length === 0 && others.every(({ length }) => length === 0);

@@ -53,7 +53,9 @@ export function roleEndpoints({
 			if (policy !== undefined) requireValidAclId(policy, "role");
 			return server.read(options, (watchSet) => {
 				const { index, value } = tables().roles.list(watchSet);
-				const matching = value.filter(({ policies }) => policy === undefined || policies.includes(policy.toLowerCase()));
+				const matching = value.filter(
+					({ policies }) => policy === undefined || policies.includes(policy.toLowerCase()),
+				);
 				return { index, value: matching.map((role) => resolveRoleLinks(tables(), role)) };
 			});
 		},

@@ -27,7 +27,12 @@ export function requestToken(args: readonly unknown[]): string {
 }
 
 /** Calls a method and enforces its rule. */
-export function applyRule(method: AnyMethod, { needs, shows, runs }: AnyRule, requester: Requester, args: unknown[]): unknown {
+export function applyRule(
+	method: AnyMethod,
+	{ needs, shows, runs }: AnyRule,
+	requester: Requester,
+	args: unknown[],
+): unknown {
 	if (runs !== undefined) return runs(requester, method, ...args);
 	needs?.(requester, ...args);
 	const result = method(...args);

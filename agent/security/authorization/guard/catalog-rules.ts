@@ -12,10 +12,10 @@ import type {
 	TaggedService,
 } from "../../../state/index.ts";
 import { sameContent } from "../../../state/index.ts";
+import { filterReadable, mayReadInstance, mayReadNode, withView } from "./filter-results.ts";
 import { nodeRead, nodeWrite, type Requester, serviceRead, serviceWrite } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
-import { mayReadInstance, mayReadNode, filterReadable, withView } from "./filter-results.ts";
-import { listView, type View, cachedView } from "./views.ts";
+import { cachedView, listView, type View } from "./views.ts";
 
 export const catalogRules: FamilyRules<"catalog"> = {
 	register: { needs: (requester, registration) => requireRegistration(requester, registration) },
@@ -40,7 +40,10 @@ export const catalogRules: FamilyRules<"catalog"> = {
 	},
 	service: {
 		shows: (requester, result, _name, { filter: expression }) =>
-			filterReadable(requester, result, mayReadInstance(requester), { expression, compile: requester.deps.filters.catalogService }),
+			filterReadable(requester, result, mayReadInstance(requester), {
+				expression,
+				compile: requester.deps.filters.catalogService,
+			}),
 	},
 	node: {
 		shows: (requester, result, _name, { filter = "" }) => {
@@ -49,14 +52,19 @@ export const catalogRules: FamilyRules<"catalog"> = {
 
 			const view = cachedView<NodeWithServices>(value, requester.permissions, () => readableNode(requester, value));
 			return andThen(view, (resolved) =>
-				withView<NodeWithServices | undefined>(requester, result, resolved.value === hiddenNode ? noNode : resolved, () => {
-					if (filter === "" || resolved.value === hiddenNode) return true;
-					const matchesFilter = requester.deps.filters.service(filter);
-					return inSlices(
-						someInSteps(value.services, (each) => !requester.may(serviceRead, each.service) && matchesFilter(each)),
-						nodeClock,
-					);
-				}),
+				withView<NodeWithServices | undefined>(
+					requester,
+					result,
+					resolved.value === hiddenNode ? noNode : resolved,
+					() => {
+						if (filter === "" || resolved.value === hiddenNode) return true;
+						const matchesFilter = requester.deps.filters.service(filter);
+						return inSlices(
+							someInSteps(value.services, (each) => !requester.may(serviceRead, each.service) && matchesFilter(each)),
+							nodeClock,
+						);
+					},
+				),
 			);
 		},
 	},
@@ -117,7 +125,12 @@ function requireRegistration(requester: Requester, registration: Registration): 
 	for (const check of checks) requireCheck(requester, node, check, service?.id);
 }
 
-function requireCheck(requester: Requester, node: string, { serviceId, checkId }: CheckContent, ownService?: string): void {
+function requireCheck(
+	requester: Requester,
+	node: string,
+	{ serviceId, checkId }: CheckContent,
+	ownService?: string,
+): void {
 	if (serviceId === "") requester.require(nodeWrite, node);
 	else if (serviceId !== ownService) {
 		const service = findServiceName(requester, node, serviceId);

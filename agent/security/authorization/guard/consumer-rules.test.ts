@@ -11,15 +11,18 @@ test("the programs that read keys reveal no other keys, services and nodes", asy
 	const reader = (key: string) => ({ Address: "10.0.0.9", Request: `/v1/kv/${key}`, Use: { Kind: "key", Name: key } });
 	const Clients = [reader("app/a"), reader("app/secret")];
 	await endpoints.consumers.report("n1", JSON.stringify({ Clients }), write);
+
 	const subject = { Kind: "prefix", Name: "app/" } as const;
 	const result = await endpoints.consumers.list(subject, read);
 	expect(result.value).toMatchObject([{ Host: "n2", Service: "shop" }, { Request: "/v1/kv/app/secret" }]);
+
 	const rules =
 		'key_prefix "app/" { policy = "read" } key "app/secret" { policy = "deny" } node "n1" { policy = "read" }';
 	const permissions = compilePermissions([parsePolicy(rules, "test")], "deny");
 	const by = new Requester({ accessorId: "", permissions }, true, { state: store } as RuleDependencies);
 	const { list } = consumerRules;
 	if (!("shows" in list) || list.shows === undefined) throw new Error("the rule shows a part of the answer");
+
 	expect(await list.shows(by, result, subject, read)).toMatchObject({
 		filteredByAcls: true,
 		value: [{ Request: "/v1/kv/app/a", Host: "10.0.0.9", Service: "" }],
@@ -46,14 +49,17 @@ test("the token of a machine sees the state of all tools, but nothing about thei
 	const { endpoints } = await startServer();
 	const Files = [{ Name: "secret", State: "failed", Diff: "secret", Uses: [{ Kind: "key", Name: "secret" }] }];
 	await endpoints.consumers.report("n1", JSON.stringify({ Tools: [{ Name: "disco-template", Files }] }), write);
+
 	const permissions = compilePermissions([parsePolicy('node_prefix "" { policy = "read" }', "test")], "deny");
 	const state = { enrollment: { admissions: () => [{ accessorIds: ["machine"], isRemoved: false }] } };
 	const { tools } = consumerRules;
+
 	const seenBy = async (accessorId: string) => {
 		if (!("shows" in tools) || tools.shows === undefined) throw new Error("the rule shows a part of the answer");
 		const by = new Requester({ accessorId, permissions }, true, { state } as unknown as RuleDependencies);
 		return tools.shows(by, await endpoints.consumers.tools(read), read);
 	};
+
 	const result = await seenBy("machine");
 	expect(result).toMatchObject({ value: [{ Files: [{ State: "failed" }] }] });
 	expect(JSON.stringify(result)).not.toMatch(/secret|filteredByAcls/);
@@ -72,14 +78,17 @@ test("the request log reveals no other services, nodes and proxies", async () =>
 		TrustedProxies: ["10.0.0.1"],
 		Requests: ["shop", "secret", ""].map((Service) => ({ Service, Instance: "web@n2" })),
 	};
+
 	await consumers.balancerTurn("n1", toBalancerTurn({ Balancer: "b", Question: (await turn).value?.ID ?? 0, Log }), {
 		...read,
 		signal: AbortSignal.abort(),
 	});
+
 	const permissions = compilePermissions([parsePolicy('service "shop" { policy = "read" }', "test")], "deny");
 	const by = new Requester({ accessorId: "", permissions }, true, { state: store } as RuleDependencies);
 	const { requests } = consumerRules;
 	if (!("shows" in requests) || requests.shows === undefined) throw new Error("the rule shows a part of the answer");
+
 	const shown = await requests.shows(by, await result, question, read);
 	expect(shown).toMatchObject({ filteredByAcls: true, value: { Requests: [{ Service: "shop", Instance: "web" }] } });
 	expect(JSON.stringify(shown)).not.toMatch(/n1|n2|10\.0/);

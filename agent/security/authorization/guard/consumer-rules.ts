@@ -1,10 +1,10 @@
 import type { Consumer, RouteTrafficDetail, Tool, Trace, Use } from "../../../../lib/api/index.ts";
 import { withoutPause } from "../../../../lib/async/steps.ts";
 import { routeKeys } from "../../../../lib/routes/index.ts";
+import { withView } from "./filter-results.ts";
 import { isMachineToken } from "./operator-rules.ts";
 import { agentRead, keyRead, keyWrite, nodeRead, nodeWrite, type Requester, serviceRead } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
-import { withView } from "./filter-results.ts";
 
 const subjects = { service: serviceRead, node: nodeRead, key: keyRead, prefix: keyRead } as const;
 
@@ -79,7 +79,8 @@ export const consumerRules: FamilyRules<"consumers"> = {
 		needs: (requester, { Kind, Name }: Use) => requester.require(subjects[Kind], Name),
 		shows: (requester, result, subject) => {
 			const readable = result.value.filter(
-				({ Node: node, Request: request }) => requester.may(nodeRead, node) && mayReadRequest(requester, request, subject),
+				({ Node: node, Request: request }) =>
+					requester.may(nodeRead, node) && mayReadRequest(requester, request, subject),
 			);
 			const value = readable.map((consumer) => redactConsumer(requester, consumer));
 			const isPartial = value.some((consumer, position) => consumer !== readable[position]);

@@ -16,7 +16,8 @@ export function mayReadInstance(requester: Requester): (instance: InstanceRecord
 
 /** Reading a check requires permission for its node, and for its service if it belongs to one. */
 export function mayReadCheck(requester: Requester): (check: CheckRecord) => boolean {
-	return ({ node, serviceName }) => requester.may(nodeRead, node) && (serviceName === "" || requester.may(serviceRead, serviceName));
+	return ({ node, serviceName }) =>
+		requester.may(nodeRead, node) && (serviceName === "" || requester.may(serviceRead, serviceName));
 }
 
 /**

@@ -2,14 +2,17 @@ import { andThen } from "../../../../lib/async/in-slices.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import type { CoordinateRecord } from "../../../state/index.ts";
 import type { TokenPermissions } from "../../policy/index.ts";
+import { filterReadable } from "./filter-results.ts";
 import { eventRead, eventWrite, nodeRead, nodeWrite } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
-import { filterReadable } from "./filter-results.ts";
 import { listView } from "./views.ts";
 
 export const coordinateRules: FamilyRules<"coordinate"> = {
 	update: { needs: (requester, { node }) => requester.require(nodeWrite, node) },
-	nodes: { shows: (requester, result) => filterReadable(requester, result, (record: CoordinateRecord) => requester.may(nodeRead, record.node)) },
+	nodes: {
+		shows: (requester, result) =>
+			filterReadable(requester, result, (record: CoordinateRecord) => requester.may(nodeRead, record.node)),
+	},
 	node: { needs: (requester, name) => requester.require(nodeRead, name) },
 	datacenters: { open: "clients must be able to find the nearest datacenter before they have a token for it" },
 	sortNear: { open: "it only changes the order of a list that the caller already has" },

@@ -91,7 +91,10 @@ interface PendingRead {
  * Calls `call`. If it blocks and the token's permissions change in the meantime, aborts the wait and returns
  * `permissionsChanged`.
  */
-function callUntilChanged(call: (args: unknown[]) => unknown, { permissions, token, found, args }: PendingRead): unknown {
+function callUntilChanged(
+	call: (args: unknown[]) => unknown,
+	{ permissions, token, found, args }: PendingRead,
+): unknown {
 	const { minIndex = 0 } = args.at(-1) as Partial<ReadOptions>;
 	const whenChanged = permissions.whenChanged?.bind(permissions);
 	return minIndex === 0 || whenChanged === undefined

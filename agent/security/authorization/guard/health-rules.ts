@@ -1,27 +1,49 @@
 import type { ReadOptions, Result } from "../../../endpoints/index.ts";
 import type { CheckRecord, InstanceRecord } from "../../../state/index.ts";
+import { filterReadable, mayReadCheck, mayReadInstance } from "./filter-results.ts";
 import type { Requester } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
-import { mayReadCheck, mayReadInstance, filterReadable } from "./filter-results.ts";
 
 export const healthRules: FamilyRules<"health"> = {
 	node: { shows: filterChecks },
 	checks: { shows: filterChecks },
 	state: { shows: filterChecks },
 	service: { shows: filterInstances },
-	serviceNow: { shows: (requester, result, name, options) => result && unlessPending(filterInstances(requester, result, name, options)) },
+	serviceNow: {
+		shows: (requester, result, name, options) =>
+			result && unlessPending(filterInstances(requester, result, name, options)),
+	},
 	byAddress: {
 		shows: (requester, result, _address, { filter: expression }) =>
-			filterReadable(requester, result, mayReadInstance(requester), { expression, compile: requester.deps.filters.catalogService }),
+			filterReadable(requester, result, mayReadInstance(requester), {
+				expression,
+				compile: requester.deps.filters.catalogService,
+			}),
 	},
 };
 
-function filterChecks(requester: Requester, result: Result<readonly CheckRecord[]>, _name: string, options: ReadOptions) {
-	return filterReadable(requester, result, mayReadCheck(requester), { expression: options.filter, compile: requester.deps.filters.check });
+function filterChecks(
+	requester: Requester,
+	result: Result<readonly CheckRecord[]>,
+	_name: string,
+	options: ReadOptions,
+) {
+	return filterReadable(requester, result, mayReadCheck(requester), {
+		expression: options.filter,
+		compile: requester.deps.filters.check,
+	});
 }
 
-function filterInstances(requester: Requester, result: Result<readonly InstanceRecord[]>, _name: string, options: ReadOptions) {
-	return filterReadable(requester, result, mayReadInstance(requester), { expression: options.filter, compile: requester.deps.filters.instance });
+function filterInstances(
+	requester: Requester,
+	result: Result<readonly InstanceRecord[]>,
+	_name: string,
+	options: ReadOptions,
+) {
+	return filterReadable(requester, result, mayReadInstance(requester), {
+		expression: options.filter,
+		compile: requester.deps.filters.instance,
+	});
 }
 
 /** Returns undefined if the result is not ready yet, so that the caller falls back to the asynchronous method. */

@@ -4,10 +4,10 @@ import { forEachInSteps, someInSteps } from "../../../../lib/async/steps.ts";
 import { nodeClock } from "../../../../lib/node/index.ts";
 import { nodeDigests, type ServiceDigest, serviceDigests } from "../../../endpoints/index.ts";
 import type { InstanceRecord, NodeInfoRecord } from "../../../state/index.ts";
+import { mayReadCheck, mayReadInstance, withView } from "./filter-results.ts";
 import { nodeRead, operatorRead, type Requester, serviceRead } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
-import { mayReadCheck, mayReadInstance, withView } from "./filter-results.ts";
-import { listView, type View, cachedView } from "./views.ts";
+import { cachedView, listView, type View } from "./views.ts";
 
 export const internalRules: FamilyRules<"internal"> = {
 	serviceDump: {
@@ -164,7 +164,10 @@ function readableServices(requester: Requester, services: Services): MaybePromis
 	return andThen(visited, () => (pending.length === 0 ? result() : Promise.all(pending).then(result)));
 }
 
-function readableNodes(requester: Requester, nodes: readonly NodeInfoRecord[]): MaybePromise<View<readonly NodeInfoRecord[]>> {
+function readableNodes(
+	requester: Requester,
+	nodes: readonly NodeInfoRecord[],
+): MaybePromise<View<readonly NodeInfoRecord[]>> {
 	const readable: NodeInfoRecord[] = [];
 	let isPartial = false;
 

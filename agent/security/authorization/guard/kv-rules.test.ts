@@ -20,9 +20,11 @@ const filters = {
 async function start(rules: string) {
 	const { endpoints: own, store: state } = await startServer();
 	await own.kv.keepHistory([{ prefix: "", revisionsMax: 10 }], write);
+
 	for (const key of ["a/1", "a/secret/2", "b/1", "c/1"]) {
 		await own.kv.write({ operation: "set", key, value: bytes(key), flags: 0n }, write);
 	}
+
 	const permissions = compilePermissions([parsePolicy(rules, "")], "deny");
 	const { kv } = guardEndpoints(own, {
 		permissions: { permissionsOf: () => ({ accessorId: "the-accessor", permissions }) },
@@ -32,6 +34,7 @@ async function start(rules: string) {
 		keyListPolicy: false,
 	});
 	const token = "secret";
+
 	return {
 		own,
 		kv,

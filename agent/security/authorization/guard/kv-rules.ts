@@ -3,9 +3,9 @@ import { forEachInSteps } from "../../../../lib/async/steps.ts";
 import { BoundedMap } from "../../../../lib/collections/bounded-map.ts";
 import { nodeClock } from "../../../../lib/node/index.ts";
 import type { KvRecord, KvWrite } from "../../../state/index.ts";
+import { filterReadable, withView } from "./filter-results.ts";
 import { keyList, keyRead, keyWrite, operatorWrite, type Requester } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
-import { filterReadable, withView } from "./filter-results.ts";
 import { listView } from "./views.ts";
 
 export const kvRules: FamilyRules<"kv"> = {
@@ -13,7 +13,8 @@ export const kvRules: FamilyRules<"kv"> = {
 	get: { needs: (requester, key) => requester.require(keyRead, key) },
 	list: {
 		needs: requireList,
-		shows: (requester, result) => filterReadable(requester, result, (record: KvRecord) => requester.may(keyRead, record.key)),
+		shows: (requester, result) =>
+			filterReadable(requester, result, (record: KvRecord) => requester.may(keyRead, record.key)),
 	},
 	keys: {
 		// Permissions apply to full key names, so the names are truncated only after filtering.

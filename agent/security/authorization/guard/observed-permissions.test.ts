@@ -21,9 +21,11 @@ it("gives unknown tokens anonymous permissions while denials are only counted", 
 	const uses = new UseLog();
 	const counted = observeServerPermissions(source, uses, true);
 	const found = await counted.permissionsOf("unknown");
+
 	expect(found.permissions.allows({ resource: "key", access: "read" }, "a")).toBe(true);
 	expect(uses.list()).toMatchObject([{ accessorId: "anonymous", uses: [{ permission: "key:read", names: ["a"] }] }]);
 	expect([counted.isCurrent(found), counted.countsOnly]).toEqual([true, true]);
+
 	const observed = observeServerPermissions(source, uses);
 	expect(() => observed.permissionsOf("unknown")).toThrow("ACL not found");
 	expect(observed.countsOnly).toBe(false);

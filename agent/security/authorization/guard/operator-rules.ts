@@ -47,7 +47,9 @@ function withReadableServices(requester: Requester, health: AutopilotHealth): Au
 }
 
 export const operatorRules: FamilyRules<"operator"> = {
-	keyring: { needs: (requester, { operation }) => requester.require(operation === "list-keys" ? keyringRead : keyringWrite) },
+	keyring: {
+		needs: (requester, { operation }) => requester.require(operation === "list-keys" ? keyringRead : keyringWrite),
+	},
 	raftConfiguration: readsServers,
 	removePeer: writes,
 	transferLeadership: writes,

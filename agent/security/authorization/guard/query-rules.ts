@@ -4,10 +4,10 @@ import { hiddenToken } from "../../../datacenter/index.ts";
 import type { ReadableInstances, Result } from "../../../endpoints/index.ts";
 import type { InstanceRecord, PreparedQueryContent, PreparedQueryRecord } from "../../../state/index.ts";
 import { anonymousToken } from "../../policy/index.ts";
+import { mayReadInstance, withView } from "./filter-results.ts";
 import { aclWrite, queryRead, queryWrite, Requester, type RuleDependencies } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
-import { mayReadInstance, withView } from "./filter-results.ts";
-import { type View, cachedView } from "./views.ts";
+import { cachedView, type View } from "./views.ts";
 
 export const queryRules: FamilyRules<"query"> = {
 	create: {
@@ -36,7 +36,9 @@ export const queryRules: FamilyRules<"query"> = {
 			andThen(
 				cachedView(value, requester.permissions, () => readableQueries(requester, value)),
 				(view) =>
-					withView(requester, { ...result, value }, view, () => value.some((query) => isNamed(query) && !mayRead(requester, query))),
+					withView(requester, { ...result, value }, view, () =>
+						value.some((query) => isNamed(query) && !mayRead(requester, query)),
+					),
 			),
 	},
 	execute: {

@@ -18,9 +18,19 @@ export type Rule<Method> = Method extends (...args: infer Args extends readonly 
 			| { readonly open: string }
 			| {
 					readonly needs: (requester: Requester, ...args: Args) => void;
-					readonly shows?: (requester: Requester, result: Awaited<Result>, ...args: Args) => MaybePromise<Awaited<Result>>;
+					readonly shows?: (
+						requester: Requester,
+						result: Awaited<Result>,
+						...args: Args
+					) => MaybePromise<Awaited<Result>>;
 			  }
-			| { readonly shows: (requester: Requester, result: Awaited<Result>, ...args: Args) => MaybePromise<Awaited<Result>> }
+			| {
+					readonly shows: (
+						requester: Requester,
+						result: Awaited<Result>,
+						...args: Args
+					) => MaybePromise<Awaited<Result>>;
+			  }
 			| { readonly runs: (requester: Requester, method: Method, ...args: Args) => Result }
 			| { readonly finds: (deps: RuleDependencies, method: Method, ...args: Args) => Result }
 	: never;

@@ -50,21 +50,26 @@ async function start() {
 		const checks = [checkContent(name, { serviceId: name, serviceName: name })];
 		await own.catalog.register(registration("n1", { service: serviceContent(name), checks }), write);
 	}
+
 	await own.kv.keepHistory([{ prefix: "a/", revisionsMax: 3 }], write);
 	for (const key of ["a/1", "a/b/2", "b"]) {
 		await own.kv.write({ operation: "set", key, value: bytes("1"), flags: 0n }, write);
 	}
+
 	const request = { name: "", node: "n1", behavior: "", lockDelayMs: 0, ttl: "", nodeChecks: [], serviceChecks: [] };
 	const session = await own.session.create(request, write);
 	const ids: SampleIds = { session, query: await own.query.create({ ...query, name: "stored", token: "t" }, write) };
 	await own.event.fire({ name: "deploy", payload: bytes(""), nodeFilter: "", serviceFilter: "", tagFilter: "" }, write);
+
 	const reported = { Clients: [{ Use: { Kind: "service", Name: "web" } }], Tools: [{ Name: "disco-template" }] };
 	await own.consumers.report("n1", JSON.stringify(reported), write);
 	await own.coordinate.update({ node: "n1", segment: "", coordinate }, write);
+
 	const content = { authority, sealedKey: "", domain: "consul" };
 	store.enrollmentChange(100, { kind: "create", content });
 	store.enrollmentChange(101, { kind: "admit", admission: admitted, usedToken: "" });
 	await clock.advanceAsync(2_000);
+
 	return { own: { ...own, operator: { ...own.operator, keyring: async () => [] } }, store, ids };
 }
 
@@ -91,6 +96,7 @@ async function outcome(family: keyof Endpoints, name: string, permissions: Autho
 	});
 	const samples = methodSamples(ids) as unknown as Record<string, Record<string, unknown[]>>;
 	const method = (guarded[family] as unknown as Record<string, Method>)[name] as Method;
+
 	try {
 		const result = await method(...(samples[family]?.[name] ?? []));
 		return name === "save" ? "an archive" : result;
@@ -140,8 +146,10 @@ describe("each method", () => {
 			const full = await outcome(family, name, asked);
 			expect(full).toEqual(await outcome(family, name, allowAll));
 			expect(asked.needs).not.toEqual([]);
+
 			// The smallest policy is enough.
 			expect(await outcome(family, name, permissionsFrom(smallestPolicy([], "deny", asked.needs)))).toEqual(full);
+
 			for (const need of asked.needs) {
 				// With one permission missing, the outcome differs: the call is denied, or its result contains less.
 				const resource = resourceOf(need);
@@ -182,6 +190,7 @@ describe("a dry run", () => {
 			state.preparedQueries(),
 		]);
 		const samples = methodSamples(ids) as unknown as Record<string, Record<string, unknown>>;
+
 		for (const { family, name } of methods) {
 			const asked = samples[family]?.[name];
 			if (!Array.isArray(asked)) continue;
@@ -194,6 +203,7 @@ describe("a dry run", () => {
 			// The stored query is executed with its own token.
 			if (name !== "execute") expect(permissions.needs, `${family}.${name}`).not.toEqual([]);
 		}
+
 		expect(
 			JSON.stringify([withoutPause(state.kvList("")).index, state.nodes(), state.sessions(), state.preparedQueries()]),
 		).toBe(before);

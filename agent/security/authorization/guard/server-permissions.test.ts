@@ -20,6 +20,7 @@ function start({ defaultPolicy = "deny", ...given }: Given = {}, permissionsCloc
 	const clock = new FakeClock();
 	let tables = newAclTables();
 	let hashed = 0;
+
 	const permissions = createServerPermissions({
 		...given,
 		tables: () => tables,
@@ -31,6 +32,7 @@ function start({ defaultPolicy = "deny", ...given }: Given = {}, permissionsCloc
 		defaultPolicy,
 		clock: permissionsClock ?? clock,
 	});
+
 	return {
 		clock,
 		permissions,
@@ -53,12 +55,15 @@ describe("a token's permissions on a server", () => {
 			Array.from({ length: 20_000 }, (_, at) => `key "${name}${at}" { policy = "read" }`).join("\n");
 		tables.policies.set(1, policy("p", rules("a")));
 		tables.tokens.set(2, token("t", { policies: ["p"] }), 0);
+
 		const first = permissions.permissionsOf("secret-t");
 		expect(first).toBeInstanceOf(Promise);
 		tables.policies.set(3, policy("p", rules("b")));
+
 		const found = await first;
 		expect(["a7", "b7"].map((key) => found.permissions.allows(keyRead, key))).toEqual([false, true]);
 		tables.policies.set(4, policy("p", rules("c")));
+
 		const second = permissions.permissionsOf("secret-t");
 		tables.tokens.delete(5, "t");
 		await expect(second).rejects.toThrow("ACL not found");

@@ -1,8 +1,8 @@
 import type { SessionLocks } from "../../../endpoints/index.ts";
 import type { SessionRecord } from "../../../state/index.ts";
+import { filterReadable, withView } from "./filter-results.ts";
 import { keyRead, type Requester, sessionRead, sessionWrite } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
-import { filterReadable, withView } from "./filter-results.ts";
 
 export const sessionRules: FamilyRules<"session"> = {
 	create: { needs: (requester, { node }) => requester.require(sessionWrite, node) },

@@ -2,9 +2,9 @@ import { DiscoError } from "../../../../lib/errors.ts";
 import {
 	type AnyMethod,
 	type Endpoints,
+	findMethodKind,
 	type GuardedEndpoints,
 	guard,
-	findMethodKind,
 	methodNames,
 	type ReadOptions,
 } from "../../../endpoints/index.ts";

@@ -1,7 +1,7 @@
 import type { ChangeRecord } from "../../../state/index.ts";
+import { withView } from "./filter-results.ts";
 import { keyRead, nodeRead, type Requester, serviceRead, sessionRead } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
-import { withView } from "./filter-results.ts";
 
 export const timelineRules: FamilyRules<"timeline"> = {
 	changes: {

@@ -40,6 +40,7 @@ async function start() {
 		otherToken: () => acl.tokens.set(++index, token("other", { policies: ["p"] }), 0),
 		end: () => acl.tokens.delete(++index, "t"),
 	};
+
 	change.policy(everything);
 	const permissions = createServerPermissions({
 		tables: () => store.acl,
@@ -57,6 +58,7 @@ async function start() {
 	});
 	let flags = 0n;
 	const put = (key: string) => own.kv.write({ operation: "set", key, value: bytes(""), flags: ++flags }, write);
+
 	await put("a");
 	await own.catalog.register(registration("n1", { service: serviceContent("web") }), write);
 	return { own, endpoints, clock, store, change, put };

@@ -12,8 +12,8 @@ import {
 	createAgentKey,
 	createSigner,
 	decodeJoinToken,
-	type Signer,
 	findSignerId,
+	type Signer,
 } from "../../identity/index.ts";
 import type { PrimaryConnection } from "../datacenter.ts";
 
@@ -97,7 +97,11 @@ export async function join(
 	const input = { kind: kind satisfies AgentKind, ttlMs: 60_000, uses: 1, node: "" };
 	const token = decodeJoinToken((await enrollment.createToken(input, write)).token);
 	const secret = Buffer.from(token.secret).toString("base64");
-	let { authorities, certificate, tokens, authorityKey } = await requestAdmission({ tokenId: token.id, secret, agentToken: "" });
+	let { authorities, certificate, tokens, authorityKey } = await requestAdmission({
+		tokenId: token.id,
+		secret,
+		agentToken: "",
+	});
 
 	return {
 		node,
@@ -111,7 +115,11 @@ export async function join(
 			const { value } = await enrollment.follow({ ...report, signerId }, read);
 			({ authorities } = value);
 			if (value.signerId === signerId) return;
-			({ authorities, certificate } = await requestAdmission({ tokenId: "", secret: "", agentToken: tokens?.agent ?? "" }));
+			({ authorities, certificate } = await requestAdmission({
+				tokenId: "",
+				secret: "",
+				agentToken: tokens?.agent ?? "",
+			}));
 		},
 	};
 }

@@ -93,17 +93,21 @@ describe("compiled permissions", () => {
 						const permissions = compilePermissions(policies, defaultPolicy);
 						const allowed = slowAllowsTree(policies, defaultPolicy, prefix);
 						expectSame(permissions.allowsTree(prefix), allowed);
+
 						const { missing, blocking, decided, ...explained } = explainTree(permissions, prefix);
 						expectSame(explained.allowed, allowed);
 						if (decided !== undefined) expectSame(decided.level === "write", allowed);
+
 						for (const name of allowed ? names : []) {
 							expectSame(permissions.allows({ resource: "key", access: "write" }, prefix + name), true);
 						}
+
 						expectSame(missing.length > 0 || blocking.length > 0, !allowed);
 						if (missing.length === 0) return;
 						const allowedWith = (rules: readonly RuleWords[]) =>
 							slowAllowsTree([...policies, policyOf(rules)], defaultPolicy, prefix);
 						expectSame(allowedWith(missing), true);
+
 						// No line can be left out.
 						for (const index of missing.keys()) expectSame(allowedWith(without(missing, index)), false);
 					},

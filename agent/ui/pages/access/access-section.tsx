@@ -2,7 +2,7 @@ import type { ComponentChildren } from "preact";
 import type { Kind } from "../../api/access.ts";
 import { SearchField } from "../../components/choices.tsx";
 import { Title } from "../../components/page.tsx";
-import { linkTo, currentPage } from "../../router.ts";
+import { currentPage, linkTo } from "../../router.ts";
 import { Explain } from "./explain.tsx";
 import { ObjectList } from "./object-list.tsx";
 import { ObjectPage } from "./object-page.tsx";
@@ -34,7 +34,9 @@ export function AccessSection() {
 		<>
 			<Title
 				text="Access"
-				about={kind === undefined ? "A token controls what a person or program may read and write." : descriptions[kind]}
+				about={
+					kind === undefined ? "A token controls what a person or program may read and write." : descriptions[kind]
+				}
 			>
 				{kind !== undefined && <SearchField label="Filter by name or permissions" />}
 				{kind !== undefined && (

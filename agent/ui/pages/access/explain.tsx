@@ -73,7 +73,13 @@ function Explanation({
 	);
 }
 
-function RequiredPermission({ need, defaultPolicy }: { readonly need: AclExplainedNeed; readonly defaultPolicy: string }) {
+function RequiredPermission({
+	need,
+	defaultPolicy,
+}: {
+	readonly need: AclExplainedNeed;
+	readonly defaultPolicy: string;
+}) {
 	const { Allowed: isAllowed, Permission: permission, Name: name, Rule: rule, TooNarrow: narrow } = need;
 	const text = `${isAllowed ? "Allowed" : "Denied"}: ${permission}${name === "" ? "" : ` on "${name}"`}`;
 
@@ -134,7 +140,12 @@ function SuggestedRules({ title, rules }: { readonly title: string; readonly rul
 	);
 }
 
-function FilteredEntries({ Permission: permission, Shown: shown, Hidden: hidden, HiddenNames: names = [] }: AclExplainedList) {
+function FilteredEntries({
+	Permission: permission,
+	Shown: shown,
+	Hidden: hidden,
+	HiddenNames: names = [],
+}: AclExplainedList) {
 	return (
 		<p>
 			Entries in the response that need {permission}: {shown} shown, {hidden} hidden

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { AclObject, Kind } from "../../api/access.ts";
-import { buildFields, describeGrants, buildAclObject, parseExplainRequest } from "./grants.ts";
+import { buildAclObject, buildFields, describeGrants, parseExplainRequest } from "./grants.ts";
 
 const links = {
 	policies: [
@@ -46,7 +46,9 @@ it("makes a token that ends", () => {
 });
 
 it("says in words what a token may do", () => {
-	expect(describeGrants(token)).toBe("role deploy; policy web; service api, web; node n:1; built-in policy builtin/dns");
+	expect(describeGrants(token)).toBe(
+		"role deploy; policy web; service api, web; node n:1; built-in policy builtin/dns",
+	);
 });
 
 it.each([

@@ -30,7 +30,13 @@ export function buildFields(kind: Kind, { object, policies, roles }: Editable): 
 
 	const nodes = object?.NodeIdentities?.map(({ NodeName: node, Datacenter: datacenter }) => `${node}:${datacenter}`);
 	const grants: readonly Field[] = [
-		{ name: "policies", label: "Policies", kind: "set", options: sortedNames(policies), initial: joinNames(object?.Policies) },
+		{
+			name: "policies",
+			label: "Policies",
+			kind: "set",
+			options: sortedNames(policies),
+			initial: joinNames(object?.Policies),
+		},
 		{
 			name: "services",
 			label: "Services it may register",
@@ -45,7 +51,8 @@ export function buildFields(kind: Kind, { object, policies, roles }: Editable): 
 		},
 	];
 
-	if (kind === "role") return [{ name: "name", label: "Name", initial: name, isRequired: true }, descriptionField, ...grants];
+	if (kind === "role")
+		return [{ name: "name", label: "Name", initial: name, isRequired: true }, descriptionField, ...grants];
 	return [
 		descriptionField,
 		{ name: "roles", label: "Roles", kind: "set", options: sortedNames(roles), initial: joinNames(object?.Roles) },

@@ -1,12 +1,12 @@
 import { useSignal } from "@preact/signals";
 import {
 	type AclObject,
-	type Editable,
 	aclObjectId,
+	deleteAclObject,
+	type Editable,
 	type Kind,
 	readEditable,
 	readSecret,
-	deleteAclObject,
 	saveAclObject,
 } from "../../api/access.ts";
 import { useLive } from "../../api/live.ts";
@@ -19,7 +19,7 @@ import { Loaded, Title } from "../../components/page.tsx";
 import { Secret } from "../../components/secret.tsx";
 import { linkTo, navigate } from "../../router.ts";
 import { Explain } from "./explain.tsx";
-import { buildFields, buildAclObject } from "./grants.ts";
+import { buildAclObject, buildFields } from "./grants.ts";
 import { TokenFacts } from "./token-facts.tsx";
 
 interface ObjectPageProps {

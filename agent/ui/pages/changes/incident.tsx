@@ -3,7 +3,7 @@ import { describeDuration } from "../../../../lib/api/verdict/duration.ts";
 import { type IncidentEvent, parseIncidentNote, routeOfIncidentKey } from "../../../../lib/routes/incidents.ts";
 import { StateText } from "../../components/state.tsx";
 import { Name } from "../../components/table.tsx";
-import { formatTime, formatExactTime } from "../../components/time.tsx";
+import { formatExactTime, formatTime } from "../../components/time.tsx";
 import { linkTo } from "../../router.ts";
 
 export interface IncidentChange extends IncidentEvent {

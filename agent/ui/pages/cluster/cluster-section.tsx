@@ -1,11 +1,11 @@
 import type { AutopilotState } from "../../../../lib/api/index.ts";
-import { type Cluster, readCluster, type ReadFailure } from "../../api/cluster.ts";
+import { type Cluster, type ReadFailure, readCluster } from "../../api/cluster.ts";
 import { useLive } from "../../api/live.ts";
 import { lostServers } from "../../api/situation.ts";
 import { Command } from "../../components/copy.tsx";
 import { Loaded, PermissionDenied, Section, Title } from "../../components/page.tsx";
 import { Badge } from "../../components/state.tsx";
-import { linkTo, currentPage } from "../../router.ts";
+import { currentPage, linkTo } from "../../router.ts";
 import { settings } from "../../settings.ts";
 import { GossipKeys } from "./gossip-keys.tsx";
 import { LostServerCard } from "./lost-servers.tsx";
@@ -22,7 +22,11 @@ export function ClusterSection() {
 
 	return (
 		<>
-			<Title text="Cluster" badge={servers && <StatusBadges state={servers} />} about={servers && toleranceAdvice(servers)} />
+			<Title
+				text="Cluster"
+				badge={servers && <StatusBadges state={servers} />}
+				about={servers && toleranceAdvice(servers)}
+			/>
 			{lostServers.value.map((server) => (
 				<LostServerCard key={server.name} server={server} />
 			))}

@@ -1,8 +1,8 @@
 import { useSignal } from "@preact/signals";
 import type { Keyring } from "../../../../lib/api/index.ts";
 import { changeKeyring, readKeyring } from "../../api/cluster.ts";
-import { describeError } from "../../api/request.ts";
 import { refusalFor } from "../../api/permissions.ts";
+import { describeError } from "../../api/request.ts";
 import { confirmAction } from "../../components/action.tsx";
 import { Button } from "../../components/button.tsx";
 import { notify } from "../../components/notices.tsx";

@@ -14,7 +14,11 @@ import type { LostServerInfo } from "../../situation.ts";
 import { pluralize } from "../../words.ts";
 
 /** Shows what was lost with a server, and what an operator can do about it. */
-export function LostServerCard({ server: { name, address, sinceMs, services, instances } }: { readonly server: LostServerInfo }) {
+export function LostServerCard({
+	server: { name, address, sinceMs, services, instances },
+}: {
+	readonly server: LostServerInfo;
+}) {
 	const refusal = refusalFor({ Resource: "operator", Access: "write" }).value;
 	const removed = liveServers.value.value?.LostServers?.find(({ Name }) => Name === name);
 

@@ -1,9 +1,9 @@
 import { useSignal } from "@preact/signals";
 import type { AgentMember } from "../../../../lib/api/index.ts";
 import { forceLeave, measureReachability } from "../../api/cluster.ts";
-import { isServer, describeVersion } from "../../api/members.ts";
-import { describeError } from "../../api/request.ts";
+import { describeVersion, isServer } from "../../api/members.ts";
 import { refusalFor } from "../../api/permissions.ts";
+import { describeError } from "../../api/request.ts";
 import { lostServers } from "../../api/situation.ts";
 import { confirmAction } from "../../components/action.tsx";
 import { Button } from "../../components/button.tsx";

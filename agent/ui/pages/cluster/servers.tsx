@@ -47,7 +47,9 @@ export function Servers({
 				{
 					label: "Log",
 					class: "quiet",
-					cell: ({ LastIndex, LastTerm }) => <span title={`Term ${LastTerm}`}>{describeLag(LastIndex, leaderIndex)}</span>,
+					cell: ({ LastIndex, LastTerm }) => (
+						<span title={`Term ${LastTerm}`}>{describeLag(LastIndex, leaderIndex)}</span>
+					),
 				},
 				{ label: "Last contact", width: 112, class: "below quiet", cell: describeLastContact },
 				{

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { AutopilotState } from "../../../../lib/api/index.ts";
-import { toleranceAdvice, describeLag, toleranceText } from "./tolerance.ts";
+import { describeLag, toleranceAdvice, toleranceText } from "./tolerance.ts";
 
 const state = (FailureTolerance: number, healthy: readonly boolean[]) => {
 	const servers = healthy.map((Healthy, at) => [`id-${at + 1}`, { Name: `server-${at + 1}`, Healthy }] as const);

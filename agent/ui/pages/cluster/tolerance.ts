@@ -6,7 +6,11 @@ export function toleranceText({ FailureTolerance: count }: Pick<AutopilotState, 
 }
 
 /** Describes what a server failure would mean, and what to do about it. */
-export function toleranceAdvice({ FailureTolerance: tolerance, Servers: servers, Voters: voters }: AutopilotState): string {
+export function toleranceAdvice({
+	FailureTolerance: tolerance,
+	Servers: servers,
+	Voters: voters,
+}: AutopilotState): string {
 	if (tolerance > 0) {
 		return `The cluster keeps working if ${tolerance === 1 ? "one server fails" : `${tolerance} servers fail`}.`;
 	}

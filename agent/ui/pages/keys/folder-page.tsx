@@ -4,8 +4,8 @@ import type { KvPage, KvPageEntry } from "../../../../lib/api/index.ts";
 import { baseName } from "../../api/key-names.ts";
 import { readFolder } from "../../api/keys.ts";
 import { useLive } from "../../api/live.ts";
-import { describeError } from "../../api/request.ts";
 import { refusalFor } from "../../api/permissions.ts";
+import { describeError } from "../../api/request.ts";
 import { Button } from "../../components/button.tsx";
 import { Menu } from "../../components/menu.tsx";
 import { notify } from "../../components/notices.tsx";
@@ -76,7 +76,12 @@ interface LaterPages {
 }
 
 /** Reads pages, starting at `from`, until it has at least `pluralize` entries or reaches the end. */
-async function readLaterPages(folder: string, from: string | null, count: number, signal: AbortSignal): Promise<LaterPages> {
+async function readLaterPages(
+	folder: string,
+	from: string | null,
+	count: number,
+	signal: AbortSignal,
+): Promise<LaterPages> {
 	const entries: KvPageEntry[] = [];
 	let next = from;
 	while (next !== null && entries.length < count) {

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { parentFolder, foldersAbove, baseName } from "../../api/key-names.ts";
-import { parseKeyLocation, needsParameter } from "./key-location.ts";
+import { baseName, foldersAbove, parentFolder } from "../../api/key-names.ts";
+import { needsParameter, parseKeyLocation } from "./key-location.ts";
 
 it.each([
 	["", "", "", false],

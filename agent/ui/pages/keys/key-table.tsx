@@ -4,8 +4,8 @@ import type { KvPageEntry } from "../../../../lib/api/index.ts";
 import { isFolder } from "../../api/key-names.ts";
 import { readKey } from "../../api/keys.ts";
 import { useRead } from "../../api/live.ts";
-import { describeError } from "../../api/request.ts";
 import { refusalFor } from "../../api/permissions.ts";
+import { describeError } from "../../api/request.ts";
 import { Button } from "../../components/button.tsx";
 import { Masked, RevealButton } from "../../components/secret.tsx";
 import { Name, Table, toggle } from "../../components/table.tsx";
@@ -80,7 +80,8 @@ export function KeyTable({ entries, label, more }: KeyTableProps) {
 					label: "Size",
 					width: 112,
 					class: "beside end",
-					cell: ({ Name: name, Count = 0, Size = 0 }) => (isFolder(name) ? pluralize(Count, "key") : pluralize(Size, "byte")),
+					cell: ({ Name: name, Count = 0, Size = 0 }) =>
+						isFolder(name) ? pluralize(Count, "key") : pluralize(Size, "byte"),
 				},
 			]}
 		>

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from "preact";
-import { foldersAbove, baseName } from "../../api/key-names.ts";
+import { baseName, foldersAbove } from "../../api/key-names.ts";
 import { Title } from "../../components/page.tsx";
 import { linkToKey } from "./link.ts";
 

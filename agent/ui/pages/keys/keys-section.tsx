@@ -1,8 +1,8 @@
 import { isFolder } from "../../api/key-names.ts";
-import { getParameter, currentPage } from "../../router.ts";
+import { currentPage, getParameter } from "../../router.ts";
 import { FolderPage } from "./folder-page.tsx";
-import { KeyPage } from "./key-page.tsx";
 import { parseKeyLocation } from "./key-location.ts";
+import { KeyPage } from "./key-page.tsx";
 import { KeySearch, SearchResults } from "./search.tsx";
 import { Tree } from "./tree.tsx";
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { hexDump, displayText, decodeUtf8 } from "./text.ts";
+import { decodeUtf8, displayText, hexDump } from "./text.ts";
 
 it("reads text with all its bytes", () => {
 	const text = "\uFEFFport: 80\r\nü";

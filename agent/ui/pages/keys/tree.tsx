@@ -1,7 +1,7 @@
 import { signal, useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import type { KvPage } from "../../../../lib/api/index.ts";
-import { isFolder, baseName } from "../../api/key-names.ts";
+import { baseName, isFolder } from "../../api/key-names.ts";
 import { readFolder } from "../../api/keys.ts";
 import { Icon } from "../../components/icon.tsx";
 import { linkToKey } from "./link.ts";

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from "preact";
-import { type Language, detectLanguage, tokenize } from "./editor/tokens.ts";
-import { hexDump, decodeUtf8 } from "./text.ts";
+import { detectLanguage, type Language, tokenize } from "./editor/tokens.ts";
+import { decodeUtf8, hexDump } from "./text.ts";
 
 /** Longer texts get neither syntax highlighting nor line numbers. */
 const highlightLengthMax = 100_000;

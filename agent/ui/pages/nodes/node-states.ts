@@ -14,7 +14,10 @@ export interface NodeState {
 }
 
 /** Returns the nodes of the catalog and the lost servers. */
-export function buildNodeStates(summaries: readonly BriefNodeSummary[], lost: readonly LostServerInfo[]): readonly NodeState[] {
+export function buildNodeStates(
+	summaries: readonly BriefNodeSummary[],
+	lost: readonly LostServerInfo[],
+): readonly NodeState[] {
 	const present = summaries.map((summary): NodeState => {
 		const { Node: name, Address: address, Status: state, Reason: reason, ChangedAt: changed } = summary;
 		const changedAt = changed === undefined ? undefined : Date.parse(changed);

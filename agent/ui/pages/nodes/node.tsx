@@ -1,10 +1,10 @@
 import { useRef } from "preact/hooks";
 import { severity } from "../../../../lib/api/index.ts";
 import { shortInstanceName } from "../../../../lib/catalog/instance-name.ts";
-import { type BriefNode, useNode, useFullChecks } from "../../api/catalog.ts";
-import { isServer, describeVersion, useMembers } from "../../api/members.ts";
+import { type BriefNode, useFullChecks, useNode } from "../../api/catalog.ts";
+import { describeVersion, isServer, useMembers } from "../../api/members.ts";
 import { lostServers } from "../../api/situation.ts";
-import { type Check, checkName, Outputs, worstReason, worstFirst } from "../../components/checks.tsx";
+import { type Check, checkName, Outputs, worstFirst, worstReason } from "../../components/checks.tsx";
 import { Facts, metaPairs, renderTags } from "../../components/facts.tsx";
 import { NodeActions } from "../../components/node-actions.tsx";
 import { Loaded, Section, Title } from "../../components/page.tsx";
@@ -14,8 +14,8 @@ import { JsonButton } from "../../components/text-dialog.tsx";
 import { formatTime } from "../../components/time.tsx";
 import {
 	Bars,
-	Legend,
 	CurrentState,
+	Legend,
 	spansForChecks,
 	TimeAxis,
 	TimeChoice,

@@ -1,5 +1,5 @@
 import { useNodes } from "../../api/catalog.ts";
-import { isServer, describeVersion, useMembers } from "../../api/members.ts";
+import { describeVersion, isServer, useMembers } from "../../api/members.ts";
 import { lostServers } from "../../api/situation.ts";
 import { CopyJson } from "../../components/copy.tsx";
 import { metaPairs } from "../../components/facts.tsx";
@@ -7,12 +7,12 @@ import { FilterBar } from "../../components/filter.tsx";
 import { List } from "../../components/list.tsx";
 import { SelectedNodesActions } from "../../components/node-actions.tsx";
 import { Loaded, Title } from "../../components/page.tsx";
-import { StateText, Reason, stateWords } from "../../components/state.tsx";
+import { Reason, StateText, stateWords } from "../../components/state.tsx";
 import { Name } from "../../components/table.tsx";
 import { Time } from "../../components/time.tsx";
 import { linkTo } from "../../router.ts";
 import { summarizeStates } from "../summary.ts";
-import { type NodeState, buildNodeStates } from "./node-states.ts";
+import { buildNodeStates, type NodeState } from "./node-states.ts";
 
 /** Lists the nodes and whether they are reachable. */
 export function NodesPage() {
@@ -37,7 +37,13 @@ function Nodes({ nodes }: { readonly nodes: readonly NodeState[] }) {
 		const texts = [[name, address, ...metaPairs(summary?.Meta)].join("\n").toLowerCase()];
 		// The servers' own service does not count.
 		const services = summary && Math.max(0, summary.ServiceCount - Number(isServer(member)));
-		return { ...node, texts, services, program: describeVersion(member), kind: isLost || isServer(member) ? "server" : "" };
+		return {
+			...node,
+			texts,
+			services,
+			program: describeVersion(member),
+			kind: isLost || isServer(member) ? "server" : "",
+		};
 	});
 
 	return (
@@ -78,7 +84,10 @@ function Nodes({ nodes }: { readonly nodes: readonly NodeState[] }) {
 					width: 112,
 					cell: ({ services = 0, summary }) =>
 						summary?.ServicesCritical ? (
-							<StateText state="critical" text={`${Math.min(summary.ServicesCritical, services)} of ${services} down`} />
+							<StateText
+								state="critical"
+								text={`${Math.min(summary.ServicesCritical, services)} of ${services} down`}
+							/>
 						) : (
 							summary && services
 						),

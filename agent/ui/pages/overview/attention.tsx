@@ -2,7 +2,7 @@ import { useSignal } from "@preact/signals";
 import type { Problem } from "../../../../lib/api/index.ts";
 import { problems, services, verdict } from "../../api/situation.ts";
 import { Section } from "../../components/page.tsx";
-import { StateText, Reason } from "../../components/state.tsx";
+import { Reason, StateText } from "../../components/state.tsx";
 import { Name, Table } from "../../components/table.tsx";
 import { formatAge, formatTime, Time } from "../../components/time.tsx";
 import type { State } from "../../health.ts";
@@ -46,7 +46,12 @@ export function Attention() {
 						label: "Name",
 						width: "25%",
 						cell: ({ state, problem: { Subject } }) => (
-							<Name text={Subject.Name || "No address"} state={state} kind={Subject.Kind} href={linkToSubject(Subject)} />
+							<Name
+								text={Subject.Name || "No address"}
+								state={state}
+								kind={Subject.Kind}
+								href={linkToSubject(Subject)}
+							/>
 						),
 					},
 					{

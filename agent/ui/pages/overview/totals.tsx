@@ -16,7 +16,9 @@ export function Totals({ nodes }: { readonly nodes: States }) {
 	return (
 		<div class="box totals">
 			<Total label="Services" rows={services.value} note={pluralize(instances, "instance")} />
-			{hasBalancers && <Total label="Routes" rows={routes.value} note={pluralize(balancers.value.length, "balancer")} />}
+			{hasBalancers && (
+				<Total label="Routes" rows={routes.value} note={pluralize(balancers.value.length, "balancer")} />
+			)}
 			<Total label="Nodes" rows={nodes} note="None down" />
 			{hasBalancers && <Traffic />}
 		</div>

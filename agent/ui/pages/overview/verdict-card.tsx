@@ -6,7 +6,7 @@ import { formatAge, formatTime } from "../../components/time.tsx";
 import type { State } from "../../health.ts";
 import { linkTo } from "../../router.ts";
 import type { LostServerInfo } from "../../situation.ts";
-import { pluralize, listNames } from "../../words.ts";
+import { listNames, pluralize } from "../../words.ts";
 import { ReplaceButton } from "../cluster/lost-servers.tsx";
 import { serverRole } from "../cluster/servers.tsx";
 
@@ -48,7 +48,9 @@ function explainState(state: State): string {
 
 function describeTolerance(tolerance: number | undefined): string {
 	if (tolerance === undefined) return "";
-	return tolerance === 0 ? "The cluster stops if a server fails." : `${pluralize(tolerance, "server")} can fail safely.`;
+	return tolerance === 0
+		? "The cluster stops if a server fails."
+		: `${pluralize(tolerance, "server")} can fail safely.`;
 }
 
 function LossSummary({ first: { name, sinceMs } }: { readonly first: LostServerInfo }) {
@@ -58,7 +60,8 @@ function LossSummary({ first: { name, sinceMs } }: { readonly first: LostServerI
 	return (
 		<>
 			<p>
-				<b>{listNames(lostServers.value.map((server) => server.name))}</b> stopped responding{sinceMs > 0 && ` ${formatAge(sinceMs)} ago`}
+				<b>{listNames(lostServers.value.map((server) => server.name))}</b> stopped responding
+				{sinceMs > 0 && ` ${formatAge(sinceMs)} ago`}
 				{instances > 0 && `, with ${pluralize(instances, "instance")} on ${them}`}. The cluster still works
 				{liveServers.value.value?.FailureTolerance === 0 && (
 					<>
@@ -81,7 +84,8 @@ function ServerTiles() {
 	const present = Object.values(liveServers.value.value?.Servers ?? {})
 		.filter(({ Name }) => !lostServers.value.some(({ name }) => name === Name))
 		.map(
-			(server) => ({ name: server.Name, text: serverRole(server), state: server.Healthy ? "passing" : "warning" }) as const,
+			(server) =>
+				({ name: server.Name, text: serverRole(server), state: server.Healthy ? "passing" : "warning" }) as const,
 		);
 	const missing = lostServers.value.map(
 		({ name, sinceMs }) => ({ name, text: `Lost at ${formatTime(sinceMs)}`, state: "critical" }) as const,

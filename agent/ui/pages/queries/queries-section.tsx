@@ -6,7 +6,7 @@ import { SearchField } from "../../components/choices.tsx";
 import { matchesFilter, NoMatches } from "../../components/filter.tsx";
 import { Loaded, Title } from "../../components/page.tsx";
 import { Name, Table } from "../../components/table.tsx";
-import { linkTo, currentPage } from "../../router.ts";
+import { currentPage, linkTo } from "../../router.ts";
 import { QueryPage } from "./query-page.tsx";
 
 /** The path of the form for a new query. An existing query has its ID as its path. */

@@ -1,6 +1,6 @@
 import type { PreparedQuery } from "../../../../lib/api/index.ts";
-import { deleteQuery, saveQuery } from "../../api/queries.ts";
 import { refusalFor } from "../../api/permissions.ts";
+import { deleteQuery, saveQuery } from "../../api/queries.ts";
 import { confirmAction } from "../../components/action.tsx";
 import { Button } from "../../components/button.tsx";
 import { Form } from "../../components/form.tsx";

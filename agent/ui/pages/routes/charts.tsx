@@ -3,7 +3,7 @@ import type { TrafficReport } from "../../../../lib/api/index.ts";
 import type { MergedRoute } from "../../../../lib/routes/merge.ts";
 import { usePolled } from "../../api/consumers.ts";
 import { fetchJson } from "../../api/request.ts";
-import { axisTop, type Chart, buildChart, polylinePoints, type Point } from "./history.ts";
+import { axisTop, buildChart, type Chart, type Point, polylinePoints } from "./history.ts";
 
 const panels = [
 	["Requests", "Requests per second"],

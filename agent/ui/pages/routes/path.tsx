@@ -1,7 +1,7 @@
 import type { ComponentChildren } from "preact";
 import type { RouteInstanceReport } from "../../../../lib/api/index.ts";
 import { shortInstanceName } from "../../../../lib/catalog/instance-name.ts";
-import { certificateText, type MergedRoute, describeRequestPaths } from "../../../../lib/routes/merge.ts";
+import { certificateText, describeRequestPaths, type MergedRoute } from "../../../../lib/routes/merge.ts";
 import { parseCause } from "../../cause.ts";
 import { Icon, type IconName } from "../../components/icon.tsx";
 import { StateIcon } from "../../components/state.tsx";
@@ -46,7 +46,10 @@ export function Path({ route, reason }: { readonly route: MergedRoute; readonly 
 	];
 
 	const remotePaths = shown.flatMap((each) =>
-		describeRequestPaths({ ...each, Ways: each.Ways?.filter(({ Way }) => Way !== "local") ?? [] }).map((way) => [each.Node, way]),
+		describeRequestPaths({ ...each, Ways: each.Ways?.filter(({ Way }) => Way !== "local") ?? [] }).map((way) => [
+			each.Node,
+			way,
+		]),
 	);
 	const crossings = [...new Map(remotePaths.map((pair) => [pair.join(), pair])).values()];
 

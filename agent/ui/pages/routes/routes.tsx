@@ -7,7 +7,7 @@ import { FilterBar } from "../../components/filter.tsx";
 import { Icon } from "../../components/icon.tsx";
 import { List } from "../../components/list.tsx";
 import { Loaded, Title } from "../../components/page.tsx";
-import { StateText, Reason, StateIcon } from "../../components/state.tsx";
+import { Reason, StateIcon, StateText } from "../../components/state.tsx";
 import { linkTo } from "../../router.ts";
 import { capitalize } from "../../words.ts";
 import { summarizeStates } from "../summary.ts";

@@ -13,7 +13,8 @@ const renderedRoutes = new Set<MergedRoute>();
 export function useSummaries(): TrafficReport | undefined {
 	return usePolled((signal) => {
 		// The agent rejects a request without a route.
-		const addresses = renderedRoutes.size === 0 ? [""] : [...renderedRoutes].slice(-trafficSubjectsMax).map(({ Address }) => Address);
+		const addresses =
+			renderedRoutes.size === 0 ? [""] : [...renderedRoutes].slice(-trafficSubjectsMax).map(({ Address }) => Address);
 		const query = new URLSearchParams(addresses.map((address) => ["route", address]));
 		return fetchJson<TrafficReport>(`v1/disco/traffic?view=summary&${query}`, signal);
 	}).value;

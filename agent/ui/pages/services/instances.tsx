@@ -5,7 +5,7 @@ import { type BriefEntry, useFullChecks } from "../../api/catalog.ts";
 import { lostServers } from "../../api/situation.ts";
 import { Outputs, worstFirst } from "../../components/checks.tsx";
 import { CopyButton } from "../../components/copy.tsx";
-import { currentFilter, FilterBar, applyFilter } from "../../components/filter.tsx";
+import { applyFilter, currentFilter, FilterBar } from "../../components/filter.tsx";
 import { List } from "../../components/list.tsx";
 import { Section } from "../../components/page.tsx";
 import { InstanceActions } from "../../components/service-actions.tsx";
@@ -14,8 +14,8 @@ import { JsonButton } from "../../components/text-dialog.tsx";
 import { formatAge } from "../../components/time.tsx";
 import {
 	Bars,
-	Legend,
 	CurrentState,
+	Legend,
 	loadedChanges,
 	spansForChecks,
 	TimeAxis,
@@ -26,7 +26,7 @@ import { linkTo } from "../../router.ts";
 import type { Span } from "../../spans.ts";
 import { pluralize } from "../../words.ts";
 import { DashboardLink } from "../dashboard-link.tsx";
-import { instanceAddress, type InstanceRow, buildLostRows, toInstanceRow } from "./instance-rows.ts";
+import { buildLostRows, type InstanceRow, instanceAddress, toInstanceRow } from "./instance-rows.ts";
 
 /** Maximum number of unhealthy instances that start expanded. */
 const openedMax = 3;
@@ -115,7 +115,10 @@ export function Instances({ service, instances, opened }: InstancesProps) {
 }
 
 function rowSpans({ entry, node, id, server }: InstanceRow): readonly Span[] {
-	const spans = spansForChecks(entry?.Checks ?? [], (change) => change.Node === node && (change.ServiceID ?? id) === id);
+	const spans = spansForChecks(
+		entry?.Checks ?? [],
+		(change) => change.Node === node && (change.ServiceID ?? id) === id,
+	);
 	if (server === undefined) return spans;
 
 	const loss = {

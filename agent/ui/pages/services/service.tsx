@@ -11,7 +11,7 @@ import { Badge } from "../../components/state.tsx";
 import { formatTime } from "../../components/time.tsx";
 import { UsedBy } from "../../components/used-by.tsx";
 import { describeCounts, stateOfCounts, stateOfInstance } from "../../health.ts";
-import { linkTo, currentPage } from "../../router.ts";
+import { currentPage, linkTo } from "../../router.ts";
 import { settings } from "../../settings.ts";
 import { DashboardLink } from "../dashboard-link.tsx";
 import { RouteLink } from "../routes/route-link.tsx";
@@ -115,7 +115,11 @@ function ServiceFacts({ name, instances }: { readonly name: string; readonly ins
 function CopyAddresses({ instances }: { readonly instances: readonly BriefEntry[] }) {
 	const working = instances.filter(({ Checks: checks }) => checks.every(({ Status: status }) => status !== "critical"));
 	return (
-		<button type="button" disabled={working.length === 0} onClick={() => void copy(working.map(instanceAddress).join("\n"))}>
+		<button
+			type="button"
+			disabled={working.length === 0}
+			onClick={() => void copy(working.map(instanceAddress).join("\n"))}
+		>
 			<Icon name="copy" />
 			Copy {working.length === 1 ? "address" : "addresses"}
 		</button>

@@ -53,7 +53,13 @@ export class Maintenance {
 	async #start(id: string, TTL: string): Promise<void> {
 		this.#renewal ??= setInterval(() => this.#renew(), renewMs);
 
-		const check = { ID: maintenanceCheckId(id), ServiceID: id, Name: "Service Maintenance Mode", Notes: replacementReason, TTL };
+		const check = {
+			ID: maintenanceCheckId(id),
+			ServiceID: id,
+			Name: "Service Maintenance Mode",
+			Notes: replacementReason,
+			TTL,
+		};
 		try {
 			await this.#agent.registerCheck({ ...check, Status: "critical" });
 			// A re-registered check keeps its previous output, which may say that it has expired.

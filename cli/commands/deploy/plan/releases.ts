@@ -2,7 +2,7 @@
  * The history of the images that a project has run. It stores no environment variables, and this module has no side
  * effects.
  */
-import { toFields, parseObject } from "../../../../lib/catalog/deployments.ts";
+import { parseObject, toFields } from "../../../../lib/catalog/deployments.ts";
 import { imageBaseName } from "./renames.ts";
 
 const releasesMax = 3;
@@ -92,9 +92,13 @@ export function undoReleases(
 	target: Release,
 	images: ReleasedImages,
 ): readonly Release[] {
-	const targetIndex = releases.findIndex(({ Time, Images }) => Time === target.Time && !differsFromRelease(Images, target));
+	const targetIndex = releases.findIndex(
+		({ Time, Images }) => Time === target.Time && !differsFromRelease(Images, target),
+	);
 	const rewritten = releases.map((release, index) =>
-		index < targetIndex ? { Time: release.Time, Author: release.Author, Images: { ...release.Images, ...images } } : release,
+		index < targetIndex
+			? { Time: release.Time, Author: release.Author, Images: { ...release.Images, ...images } }
+			: release,
 	);
 
 	const repeatsNext = (release: Release, index: number) =>

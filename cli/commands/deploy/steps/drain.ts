@@ -109,10 +109,12 @@ export async function drainForRollback(
 	mode: DrainOptions["mode"],
 	context: Context,
 ): Promise<void> {
-	await drain(target, containers, mode === "hold" ? holdDrainOptions : rollbackDrainOptions, context).catch((error: unknown) => {
-		if (!(error instanceof DiscoError)) throw error;
-		context.output.warn(`failed to drain ${listNames(containers)}${target.where}: ${error.message}`);
-	});
+	await drain(target, containers, mode === "hold" ? holdDrainOptions : rollbackDrainOptions, context).catch(
+		(error: unknown) => {
+			if (!(error instanceof DiscoError)) throw error;
+			context.output.warn(`failed to drain ${listNames(containers)}${target.where}: ${error.message}`);
+		},
+	);
 }
 
 /** Ends maintenance for containers, and gives the balancers time to start using them again. */
@@ -130,7 +132,11 @@ export async function returnToRotation(
 
 	for await (const elapsedMs of polls(context)) {
 		const report = await agent.traffic(returning.map(({ service }) => service));
-		if (elapsedMs > returnTimeoutMs || returning.every(({ id }) => findBalancersNotUsing(report, node, id).length === 0)) return;
+		if (
+			elapsedMs > returnTimeoutMs ||
+			returning.every(({ id }) => findBalancersNotUsing(report, node, id).length === 0)
+		)
+			return;
 	}
 }
 
@@ -152,7 +158,8 @@ export async function runHooks(
 			for await (const elapsedMs of polls(context)) {
 				const code = await readExitCode();
 				if (code === null && elapsedMs < limitMs) continue;
-				if (code !== 0) warn(code === null ? `is still running after ${formatSeconds(limitMs)}` : `exited with code ${code}`);
+				if (code !== 0)
+					warn(code === null ? `is still running after ${formatSeconds(limitMs)}` : `exited with code ${code}`);
 				break;
 			}
 		} catch (error) {

@@ -152,7 +152,8 @@ export class Monitor {
 		const hasTime = this.#isLenient && this.#run.clock.monotonicMs() - candidate.startMs < this.#run.readyMs;
 		const mayRecover = isRunning(now) || Status === "restarting";
 		if (hasTime && mayRecover) {
-			if (hasRestarted || !isRunning(now) || isUnhealthy || failingCheck !== undefined) this.#resetToStarting(candidate);
+			if (hasRestarted || !isRunning(now) || isUnhealthy || failingCheck !== undefined)
+				this.#resetToStarting(candidate);
 			return;
 		}
 

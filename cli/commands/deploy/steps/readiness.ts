@@ -82,7 +82,13 @@ export function findProbingObstacle(state: RoutingState): Obstacle | undefined {
 }
 
 /** Returns why a container that has been switched on is not yet receiving requests from all balancers. */
-export function findRotationObstacle({ target, instances, report, readings, readyMs }: RoutingState): Obstacle | undefined {
+export function findRotationObstacle({
+	target,
+	instances,
+	report,
+	readings,
+	readyMs,
+}: RoutingState): Obstacle | undefined {
 	if (readings.some(({ Reachable }) => Reachable === false)) return timedObstacle("does not listen", readyMs);
 
 	const { node } = target.host;

@@ -159,7 +159,9 @@ export class Releases {
 		if (last === undefined || pending.length === 0) return [];
 
 		const present = Object.entries(await this.readPresent());
-		return present.flatMap(([key, image]) => (pending.includes(key) && differsFromRelease({ [key]: image }, last) ? key : []));
+		return present.flatMap(([key, image]) =>
+			pending.includes(key) && differsFromRelease({ [key]: image }, last) ? key : [],
+		);
 	}
 
 	/** Returns the selected services that ran on a live machine that is not one of the hosts, as `SERVICE@NODE`. */

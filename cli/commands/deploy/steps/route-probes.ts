@@ -69,7 +69,9 @@ export class RouteProbes {
 
 			// An existing container is compared with its own baseline, because it may already have been the one bad replica.
 			const before = this.#baseline.routes.get(route);
-			const previousProbe = before?.probes.has(member.container.Id) ? before.probes.get(member.container.Id) : before?.probe;
+			const previousProbe = before?.probes.has(member.container.Id)
+				? before.probes.get(member.container.Id)
+				: before?.probe;
 			const obstacle = findProbeObstacle(reading, previousProbe);
 
 			const hadWorked = previousProbe !== undefined && previousProbe.State !== "fails";

@@ -10,8 +10,8 @@ import {
 	isRunning,
 	isUnstarted,
 	listNames,
-	serviceName,
 	parseContainerEnv,
+	serviceName,
 } from "../plan/container.ts";
 import { planHost } from "../plan/plan.ts";
 import { findDependents, type Project, type Service } from "../plan/project.ts";

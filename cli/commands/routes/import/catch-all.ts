@@ -1,5 +1,5 @@
 import { middlewareSetName } from "../../../../registrator/mapping/labels/traefik-middlewares.ts";
-import { splitList, type Settings } from "../../../../registrator/mapping/labels/translation.ts";
+import { type Settings, splitList } from "../../../../registrator/mapping/labels/translation.ts";
 import type { Middleware } from "./middlewares.ts";
 import { traefikContainerRouters } from "./own-routers.ts";
 import type { TraefikSetup } from "./setup.ts";

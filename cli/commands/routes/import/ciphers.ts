@@ -3,7 +3,7 @@
  * options.
  */
 import { allCiphers, knownCiphers, tlsSuites } from "../../../../lib/tls/index.ts";
-import { splitList, type Settings } from "../../../../registrator/mapping/labels/translation.ts";
+import { type Settings, splitList } from "../../../../registrator/mapping/labels/translation.ts";
 import type { TraefikSetup } from "./setup.ts";
 
 /**

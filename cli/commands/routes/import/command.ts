@@ -6,7 +6,7 @@ import { readFile, readInputs } from "./files.ts";
 import { planImport } from "./plan.ts";
 import { formatImportReport } from "./report.ts";
 import { parseTraefikSetup } from "./setup.ts";
-import { computeChanges, commitChanges } from "./store.ts";
+import { commitChanges, computeChanges } from "./store.ts";
 
 const traefik = simpleCommand({
 	usage: "[options] FILE...",

@@ -2,7 +2,7 @@
  * Passes file-defined routers that point at containers on to the registrator, which knows the containers' addresses.
  */
 import { middlewareSetName } from "../../../../registrator/mapping/labels/traefik-middlewares.ts";
-import { splitList, type Settings } from "../../../../registrator/mapping/labels/translation.ts";
+import { type Settings, splitList } from "../../../../registrator/mapping/labels/translation.ts";
 import type { ContainerTarget } from "./container-targets.ts";
 import type { Middleware } from "./middlewares.ts";
 
@@ -48,7 +48,9 @@ function buildLabels(name: string, { settings, target }: ContainerRouter, define
 		const baseName = reference.replace(/@.*/s, "");
 		const found = defined.get(middlewareSetName(baseName));
 		const isRuleDependent =
-			found !== undefined && found.settings.size > 0 && [...found.settings.keys()].every((key) => ruleDependentKey.test(key));
+			found !== undefined &&
+			found.settings.size > 0 &&
+			[...found.settings.keys()].every((key) => ruleDependentKey.test(key));
 		if (!isRuleDependent || found.conflict !== undefined || !/^[a-z0-9_-]+$/.test(baseName)) return `${baseName}@file`;
 		add(`middlewares.${baseName}`, found.settings);
 		return baseName;

@@ -46,7 +46,11 @@ export function containersNamed(host: string, { containers, traefik }: TraefikSe
 }
 
 /** Returns the target of a service whose URLs all point at the same application and port. */
-export function resolveUrlTarget(urls: readonly URL[], isSticky: boolean, setup: TraefikSetup): ContainerTarget | undefined {
+export function resolveUrlTarget(
+	urls: readonly URL[],
+	isSticky: boolean,
+	setup: TraefikSetup,
+): ContainerTarget | undefined {
 	const found = urls.map(({ hostname }) => containersNamed(hostname, setup));
 	const [first] = urls;
 	if (first === undefined || found.some((each) => each.length === 0) || urls.some(({ port }) => port !== first.port))
@@ -72,7 +76,11 @@ function toUsableTarget(containers: readonly Container[], service: ContainerTarg
 }
 
 /** Returns whether a router in the target's own labels could match one of these hosts. */
-export function hasOwnRouterAt({ containers }: ContainerTarget, hosts: readonly string[], setup: TraefikSetup): boolean {
+export function hasOwnRouterAt(
+	{ containers }: ContainerTarget,
+	hosts: readonly string[],
+	setup: TraefikSetup,
+): boolean {
 	const isPattern = (host: string) => /^[*~]/.test(host);
 	const hasDefaultRule = setup.settings?.has("providers.docker.defaultrule") ?? true;
 

@@ -70,6 +70,7 @@ export function surveyContainers(containers: readonly Container[], traefik: Trae
 		);
 
 	const pairs = services.flatMap(({ meta }) => Object.entries(meta));
-	const collectValues = (pattern: RegExp) => pairs.flatMap(([key, value]) => (pattern.test(key) ? value.split(",") : []));
+	const collectValues = (pattern: RegExp) =>
+		pairs.flatMap(([key, value]) => (pattern.test(key) ? value.split(",") : []));
 	return { neighbours, sets: collectValues(/^route(?:_\d+)?_use$/), users: collectValues(/^route(?:_\d+)?_auth$/) };
 }

@@ -42,7 +42,9 @@ export function parseDocument(file: InputFile, variables: Variables): unknown {
 	if (/^\s*\[?\s*\{\s*"/.test(text) && findJsonSyntaxError(text) === undefined) return JSON.parse(text);
 	const nbspLineIndex = text.split("\n").findIndex((line) => /^[^#"']*\u00a0/.test(line));
 	if (nbspLineIndex >= 0)
-		throw invalidImport(`${name}, line ${nbspLineIndex + 1}: found a non-breaking space; replace it with a regular space`);
+		throw invalidImport(
+			`${name}, line ${nbspLineIndex + 1}: found a non-breaking space; replace it with a regular space`,
+		);
 
 	const firstLine = /^[ \t]*[^#\s].*/m.exec(text)?.[0] ?? "";
 	if (/^\s*(?:\[+\s*["\w]|[\w."-]+\s*=)/.test(firstLine) || /\.toml$/i.test(name)) return fromToml(text, name);

@@ -5,9 +5,9 @@ import { plainEntryPoint, secureEntryPoint } from "../../../../registrator/mappi
 import {
 	isFalse,
 	isTrue,
-	splitList,
 	type Options,
 	type Settings,
+	splitList,
 } from "../../../../registrator/mapping/labels/translation.ts";
 import type { TraefikSetup } from "./setup.ts";
 import { groupSettings, isEnabled } from "./tree.ts";
@@ -63,7 +63,8 @@ export function entryPointOptions(all: Settings, setup: TraefikSetup, leftOut: s
 			leftOut.push(`provider ${displayName(name)}: only files and the labels of containers are read`);
 	}
 
-	const problem = entryPoints.flatMap((each) => findEntryPointProblem(each) ?? [])[0] ?? constraintProblem(all, setup.containers);
+	const problem =
+		entryPoints.flatMap((each) => findEntryPointProblem(each) ?? [])[0] ?? constraintProblem(all, setup.containers);
 	return {
 		...(use.length > 0 && { use: [...new Set(use)].join(",") }),
 		...(served.some(redirects) && { https_only: "true" }),
@@ -76,7 +77,9 @@ function listUntranslated({ name, role, settings }: EntryPoint): readonly string
 	const withPrefix = (text: string) => `entry point ${displayName(name)}: ${text}`;
 	if (role === undefined)
 		return [
-			withPrefix("the balancer has one port for HTTP and one for HTTPS, so routers that use this entry point are disabled"),
+			withPrefix(
+				"the balancer has one port for HTTP and one for HTTPS, so routers that use this entry point are disabled",
+			),
 		];
 
 	const texts = [...settings.keys()].flatMap((key) =>

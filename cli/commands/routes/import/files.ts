@@ -25,7 +25,8 @@ export async function readInputs(paths: readonly string[], io: CommandIo): Promi
 			throw new DiscoError("FILE_UNREADABLE", `failed to read ${path}: ${describeFileError(error)}`, { cause: error });
 		});
 		if (names.length === 0) throw invalidImport(`${path} contains no *.yml, *.yaml, *.toml or acme*.json files`);
-		if (files.length + names.length > filesMax) throw invalidImport(`${path}: an import reads at most ${filesMax} files`);
+		if (files.length + names.length > filesMax)
+			throw invalidImport(`${path}: an import reads at most ${filesMax} files`);
 
 		for (const name of names) files.push({ name, bytes: await readFile(name, io), isInDir: name !== path });
 	}

@@ -47,7 +47,8 @@ export function planKeyChanges(plan: Plan, stored: ReadonlyMap<string, StoredKey
 	const defaultKey = `${routeKeys.options}default`;
 	if (plan.defaults.length > 0) write(defaultKey, withSets(stored.get(defaultKey)?.text ?? "", plan.defaults), 0);
 
-	for (const [name, { text, provider }] of plan.users) writeUnlessForeign(routeKeys.users + name, text, provider, text === "");
+	for (const [name, { text, provider }] of plan.users)
+		writeUnlessForeign(routeKeys.users + name, text, provider, text === "");
 	for (const [name, { options, provider, isAssumed }] of plan.sets) {
 		const key = routeKeys.options + name;
 		if (!(isAssumed && stored.has(key)))

@@ -18,7 +18,10 @@ export function unregisteredLogins(
 		const { host, port } = parseForwardAuthAddress(settings);
 		if (host === undefined || neighbours.serviceAt(host, port) !== undefined) continue;
 		const named = containers.filter((each) => dockerNames(each).includes(host.toLowerCase()));
-		targetsByHost.set(host, new Set([...(targetsByHost.get(host) ?? []), ...named.map(({ name }) => `${name}:${port}`)]));
+		targetsByHost.set(
+			host,
+			new Set([...(targetsByHost.get(host) ?? []), ...named.map(({ name }) => `${name}:${port}`)]),
+		);
 	}
 
 	return new Map([...targetsByHost].flatMap(([host, [only, second]]) => (only && !second ? [[host, only]] : [])));

@@ -16,7 +16,11 @@ export interface Middleware {
 }
 
 /** Returns the middlewares from files and labels, keyed by the name of their option set. */
-export function collectMiddlewares({ middlewares, containers, traefik }: TraefikSetup): ReadonlyMap<string, Middleware> {
+export function collectMiddlewares({
+	middlewares,
+	containers,
+	traefik,
+}: TraefikSetup): ReadonlyMap<string, Middleware> {
 	const all = new Map<string, Middleware>();
 	for (const [name, settings] of middlewares)
 		all.set(middlewareSetName(name), { name, settings, provider: "file", isOwnedByTraefik: true });

@@ -3,7 +3,9 @@ import type { TraefikSetup } from "./setup.ts";
 import { groupSettings } from "./tree.ts";
 
 /** Returns the routers in the labels of Traefik's own container, in the same form as routers from a file. */
-export function traefikContainerRouters({ traefik }: TraefikSetup): readonly (readonly [name: string, settings: Settings])[] {
+export function traefikContainerRouters({
+	traefik,
+}: TraefikSetup): readonly (readonly [name: string, settings: Settings])[] {
 	const labels = new Map(
 		Object.entries(traefik?.labels ?? {}).map(([key, value]) => [key.toLowerCase(), value.trim()]),
 	);

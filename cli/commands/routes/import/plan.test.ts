@@ -13,7 +13,9 @@ const says = (text: string) => expect.stringContaining(text);
 
 async function plan(...texts: readonly (string | Buffer)[]) {
 	const files = texts.map((text, at) => ({ name: `file ${at + 1}`, bytes: Buffer.from(text) }));
-	return planImport(parseTraefikSetup(files, { LAN: "10.0.0.0/8" }), async () => Buffer.from(`${user}\r\nbob:plain\r\n`));
+	return planImport(parseTraefikSetup(files, { LAN: "10.0.0.0/8" }), async () =>
+		Buffer.from(`${user}\r\nbob:plain\r\n`),
+	);
 }
 
 async function sets(...texts: readonly (string | Buffer)[]) {
@@ -111,6 +113,7 @@ test("reads the options, labels and users of Traefik's container, and repeats no
 			],
 		}),
 	);
+
 	expect(result.variables).toEqual([
 		"DISCO_TRAEFIK_RULE_SYNTAX=v3",
 		"DISCO_BALANCER_BIND=100.64.0.1",

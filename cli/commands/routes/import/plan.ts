@@ -2,7 +2,7 @@ import { DiscoError } from "../../../../lib/errors.ts";
 import { parseTraefikSettings } from "../../../../registrator/mapping/labels/index.ts";
 import { displayName } from "../../../../registrator/mapping/labels/rows.ts";
 import { tlsSetName, translateMiddleware } from "../../../../registrator/mapping/labels/traefik-middlewares.ts";
-import { splitList, type Neighbours, type Options } from "../../../../registrator/mapping/labels/translation.ts";
+import { type Neighbours, type Options, splitList } from "../../../../registrator/mapping/labels/translation.ts";
 import { problemText } from "../../../../registrator/mapping/route-keys.ts";
 import { parseSet } from "../../../../template/balancer/index.ts";
 import { redirectsAllHosts } from "./catch-all.ts";
@@ -11,7 +11,7 @@ import { type ContainerRouter, routersVariable } from "./container-routers.ts";
 import { surveyContainers } from "./containers.ts";
 import { entryPointOptions } from "./entry-points.ts";
 import { unregisteredLogins } from "./logins.ts";
-import { type Middleware, collectMiddlewares, type Provider } from "./middlewares.ts";
+import { collectMiddlewares, type Middleware, type Provider } from "./middlewares.ts";
 import { type ExternalService, translateFileRouters } from "./routers.ts";
 import type { TraefikSetup } from "./setup.ts";
 import { tlsOptionsSet } from "./tls-options.ts";
@@ -19,7 +19,11 @@ import { type ReadFile, readBasicAuthUsers } from "./users.ts";
 import { balancerVariables } from "./variables.ts";
 
 /** The option sets that `default` uses. Each source has its own set, so that files can be imported one at a time. */
-const sharedSetNames = { entryPoints: "traefik-entry-points", redirect: "traefik-catch-all", tls: tlsSetName("default") };
+const sharedSetNames = {
+	entryPoints: "traefik-entry-points",
+	redirect: "traefik-catch-all",
+	tls: tlsSetName("default"),
+};
 const validName = /^\w[\w.-]{0,63}$/;
 
 export interface PlannedSet {
@@ -99,7 +103,10 @@ export async function planImport(setup: TraefikSetup, readFile: ReadFile): Promi
 		const { name, conflict, provider } = middleware;
 		if (!userLists.has(name) || !validName.test(name)) continue;
 		if (conflict !== undefined) leftOut.push(`users of ${name}: ${conflict}`);
-		users.set(name, { text: conflict === undefined ? await readBasicAuthUsers(middleware, readFile, leftOut) : "", provider });
+		users.set(name, {
+			text: conflict === undefined ? await readBasicAuthUsers(middleware, readFile, leftOut) : "",
+			provider,
+		});
 	}
 
 	const logins = unregisteredLogins(middlewares.values(), setup, survey.neighbours);
@@ -133,12 +140,12 @@ function sharedSets(
 	leftOut: string[],
 ): Map<string, PlannedSet> {
 	const sets = new Map<string, PlannedSet>();
-	const add = (name: string, options: Options) => sets.set(name, { options: validateOptions(options), provider: "file" });
+	const add = (name: string, options: Options) =>
+		sets.set(name, { options: validateOptions(options), provider: "file" });
 
 	if (setup.settings !== undefined) add(sharedSetNames.entryPoints, entryPointOptions(setup.settings, setup, leftOut));
 	if (redirectsAllHosts(setup, middlewares)) add(sharedSetNames.redirect, { https_only: "true" });
-	for (const [name, settings] of setup.tlsOptions)
-		add(tlsSetName(name), tlsOptionsSet(name, settings, setup, leftOut));
+	for (const [name, settings] of setup.tlsOptions) add(tlsSetName(name), tlsOptionsSet(name, settings, setup, leftOut));
 	return sets;
 }
 

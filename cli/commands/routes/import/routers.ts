@@ -2,10 +2,18 @@
 import { hash } from "node:crypto";
 import { displayName } from "../../../../registrator/mapping/labels/rows.ts";
 import { translateMiddleware } from "../../../../registrator/mapping/labels/traefik-middlewares.ts";
-import { buildRouterRoutes, resolveRouterConflicts } from "../../../../registrator/mapping/labels/traefik-priorities.ts";
+import {
+	buildRouterRoutes,
+	resolveRouterConflicts,
+} from "../../../../registrator/mapping/labels/traefik-priorities.ts";
 import { type TranslatedRouter, translateRouter } from "../../../../registrator/mapping/labels/traefik-router.ts";
 import { anyHost } from "../../../../registrator/mapping/labels/traefik-rule.ts";
-import { splitList, metaByPort, type Options, type Settings } from "../../../../registrator/mapping/labels/translation.ts";
+import {
+	metaByPort,
+	type Options,
+	type Settings,
+	splitList,
+} from "../../../../registrator/mapping/labels/translation.ts";
 import { fitRoutesIntoMeta, pairsMax } from "../../../../registrator/mapping/meta.ts";
 import { listRouteProblems } from "../../../../registrator/mapping/route-keys.ts";
 import type { ContainerRouter } from "./container-routers.ts";
@@ -73,7 +81,10 @@ export function translateFileRouters(
 	const external = names.map((name, at) => {
 		const own = routers.filter(({ port }) => port === at);
 		const meta = buildServiceMeta(own, routers);
-		leftOut.push(...own.flatMap(({ problem, warnings }) => [problem ?? [], warnings].flat()), ...listRouteProblems(meta));
+		leftOut.push(
+			...own.flatMap(({ problem, warnings }) => [problem ?? [], warnings].flat()),
+			...listRouteProblems(meta),
+		);
 		return { name: serviceName(name), urls: "route" in meta ? (services[at]?.urls ?? []) : [], meta };
 	});
 	return { services: external, containerRouters };

@@ -1,7 +1,7 @@
 import { checkLabels, displayName } from "../../../../registrator/mapping/labels/rows.ts";
 import { table } from "../../../../registrator/mapping/labels/table.ts";
 import type { Service } from "../../../../registrator/mapping/labels/traefik-service.ts";
-import { isTrue, splitList, type Settings } from "../../../../registrator/mapping/labels/translation.ts";
+import { isTrue, type Settings, splitList } from "../../../../registrator/mapping/labels/translation.ts";
 import { type ContainerTarget, containersNamed, resolveDockerService, resolveUrlTarget } from "./container-targets.ts";
 import type { TraefikSetup } from "./setup.ts";
 import { groupSettings, isEnabled } from "./tree.ts";
@@ -31,7 +31,10 @@ export function translateFileService(name: string, setup: TraefikSetup): FileSer
 	if (name.endsWith("@docker")) {
 		const advice =
 			setup.containers.length === 0 ? 'add the output of "docker inspect"' : "move the router into its labels";
-		return { ...unusable(`it is a container; ${advice}`), target: resolveDockerService(name.replace(/@docker$/, ""), setup) };
+		return {
+			...unusable(`it is a container; ${advice}`),
+			target: resolveDockerService(name.replace(/@docker$/, ""), setup),
+		};
 	}
 	if (settings === undefined) return unusable("none of the given files defines it");
 
@@ -52,7 +55,9 @@ export function translateFileService(name: string, setup: TraefikSetup): FileSer
 	const isSticky = isEnabled(settings, "loadbalancer.sticky");
 	const [container] = urls.flatMap(({ hostname }) => containersNamed(hostname, setup));
 	if (container !== undefined) {
-		const healthCheckWarnings = isEnabled(settings, "loadbalancer.healthcheck") ? ["its health check is not translated"] : [];
+		const healthCheckWarnings = isEnabled(settings, "loadbalancer.healthcheck")
+			? ["its health check is not translated"]
+			: [];
 		return {
 			...unusable(`it is the container ${container.name}; move the router into its labels`),
 			warnings: [...warnings, ...healthCheckWarnings].map(withPrefix),

@@ -4,9 +4,9 @@ import { displayName } from "../../../../registrator/mapping/labels/rows.ts";
 import { isTraefik, serializeSettings } from "../../../../registrator/mapping/labels/traefik-labels.ts";
 import type { Settings } from "../../../../registrator/mapping/labels/translation.ts";
 import type { CommandIo } from "../../../command.ts";
-import { readCommandLineSettings, parseContainerEnv } from "./containers.ts";
+import { parseContainerEnv, readCommandLineSettings } from "./containers.ts";
 import { type InputFile, isDockerInspectOutput, parseDocument } from "./document.ts";
-import { valueAtPath, mapEntries, invalidImport, isMap, flattenSettings } from "./tree.ts";
+import { flattenSettings, invalidImport, isMap, mapEntries, valueAtPath } from "./tree.ts";
 
 const sections = {
 	"http.routers": "routers",
@@ -25,7 +25,8 @@ const dynamicKey = /^(?:http|tcp|udp|tls)$/i;
 const staticKey = /^(?:entrypoints|providers|certificatesresolvers|serverstransport|api|log|accesslog|global)$/i;
 
 /** The merged contents of all the files in one import. */
-export interface TraefikSetup extends Readonly<Record<(typeof sections)[keyof typeof sections], Map<string, Settings>>> {
+export interface TraefikSetup
+	extends Readonly<Record<(typeof sections)[keyof typeof sections], Map<string, Settings>>> {
 	readonly containers: readonly Container[];
 	readonly traefik: Container | undefined;
 	/** The static configuration. */
@@ -86,7 +87,8 @@ function addDocument(setup: TraefikSetup, tree: unknown, file: InputFile): void 
 	const has = (pattern: RegExp) => top.some(([key]) => pattern.test(key));
 
 	const isAcmeStore = top.some(
-		([, value]) => valueAtPath(value, "account") !== undefined || (!has(dynamicKey) && valueAtPath(value, "certificates")),
+		([, value]) =>
+			valueAtPath(value, "account") !== undefined || (!has(dynamicKey) && valueAtPath(value, "certificates")),
 	);
 	if (isAcmeStore) {
 		setup.acme.push(tree);

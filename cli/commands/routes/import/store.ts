@@ -56,7 +56,11 @@ export async function computeChanges(
 		!written.includes(name) && (prune || plan.services.some((each) => each.name === name));
 	const removed = [...new Set(imported)].filter(isGone);
 
-	const services = await withStaleInstancesRemoved(client, [...written, ...removed], plan.services.flatMap(registrationOperations));
+	const services = await withStaleInstancesRemoved(
+		client,
+		[...written, ...removed],
+		plan.services.flatMap(registrationOperations),
+	);
 	const operations = [...keys.operations.map((kv) => ({ kv })), ...services];
 	if (operations.length <= operationsMax || split) return { operations, stored, kept: keys.kept, removed };
 	throw new DiscoError(

@@ -10,7 +10,11 @@ export type ReadFile = (path: string) => Promise<Uint8Array>;
 /**
  * Returns one `name:hash` line for each user that the balancer can authenticate. Other users are reported in `leftOut`.
  */
-export async function readBasicAuthUsers({ name, settings }: Middleware, readFile: ReadFile, leftOut: string[]): Promise<string> {
+export async function readBasicAuthUsers(
+	{ name, settings }: Middleware,
+	readFile: ReadFile,
+	leftOut: string[],
+): Promise<string> {
 	const report = (text: string) =>
 		leftOut.push(`users of ${name}: ${text}; store them with "disco kv put ${routeKeys.users}${name} -"`);
 

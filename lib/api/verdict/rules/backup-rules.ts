@@ -1,4 +1,9 @@
-import { aliveServersByIncarnation, describeIncarnation, readIncarnation, type TaggedMember } from "../../incarnation.ts";
+import {
+	aliveServersByIncarnation,
+	describeIncarnation,
+	readIncarnation,
+	type TaggedMember,
+} from "../../incarnation.ts";
 import { backupStateOf, isFromFuture, type VerdictOverview } from "../../index.ts";
 import { describeDuration } from "../duration.ts";
 import type { Facts } from "../facts.ts";
@@ -100,7 +105,8 @@ function twoIncarnations(facts: PoolFacts): readonly Finding[] {
 	const groups = [...alive]
 		.toSorted(([a], [b]) => a - b)
 		.map(
-			([each, names]) => `${describeIncarnation(each)} (servers: ${names.join(", ")}; client agents: ${countClients(each)})`,
+			([each, names]) =>
+				`${describeIncarnation(each)} (servers: ${names.join(", ")}; client agents: ${countClients(each)})`,
 		);
 
 	return [

@@ -26,7 +26,8 @@ export const etcdRules: readonly ((facts: Facts) => readonly Finding[])[] = [
 
 /** Returns the problem to report when a cluster on etcd has no leader. */
 export function noLeaderOnEtcd({ etcd }: Pick<Facts, "etcd">): Finding {
-	if (etcd !== undefined && (!etcd.isReachable || etcd.hasNoSpace)) return etcdFailure(etcd, "no leader can be elected");
+	if (etcd !== undefined && (!etcd.isReachable || etcd.hasNoSpace))
+		return etcdFailure(etcd, "no leader can be elected");
 
 	return failure(
 		"no-leader",

@@ -1,7 +1,14 @@
 import type { ProblemCode, Verdict, VerdictOverview } from "../../problems.ts";
 import type { Facts } from "../facts.ts";
 import { about, type Finding, failure, problemsPerCodeMax, warning } from "../finding.ts";
-import { hasCounts, isUserService, buildServiceRows, type ServiceCounts, type ServiceRow, classifyService } from "../service-rows.ts";
+import {
+	buildServiceRows,
+	classifyService,
+	hasCounts,
+	isUserService,
+	type ServiceCounts,
+	type ServiceRow,
+} from "../service-rows.ts";
 import { servicesCommand } from "../services-command.ts";
 
 const codeByState = {

@@ -13,7 +13,8 @@ const freeFilesMin = 1_000;
 const openFilesMin = 4_096;
 const openFilesShareMax = 0.8;
 export const certificateLeftMsMin = 14 * 24 * 3_600_000;
-const renewalAdvice = "create a new certificate (disco tls cert create), replace the old one with it, and run disco reload";
+const renewalAdvice =
+	"create a new certificate (disco tls cert create), replace the old one with it, and run disco reload";
 
 /** Rules about the agent's machine, its DNS and certificates. */
 export const machineRules: readonly ((facts: Facts, nowMs: number) => readonly Finding[])[] = [
@@ -82,7 +83,8 @@ export const machineRules: readonly ((facts: Facts, nowMs: number) => readonly F
 			: [];
 	},
 
-	({ certificates }, nowMs) => certificates.flatMap((certificate) => certificateProblems(certificate, renewalAdvice, nowMs)),
+	({ certificates }, nowMs) =>
+		certificates.flatMap((certificate) => certificateProblems(certificate, renewalAdvice, nowMs)),
 ];
 
 function diskProblems({ disk, members, node }: Facts): readonly Finding[] {
@@ -128,7 +130,11 @@ export function certificateProblems(
 
 	if (notBeforeMs > nowMs)
 		return [
-			failure("certificate-early", `${source} is not valid before ${formatDate(notBeforeMs)}`, "check this machine's clock"),
+			failure(
+				"certificate-early",
+				`${source} is not valid before ${formatDate(notBeforeMs)}`,
+				"check this machine's clock",
+			),
 		];
 
 	return notAfterMs - nowMs < certificateLeftMsMin

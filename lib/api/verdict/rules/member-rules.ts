@@ -81,7 +81,9 @@ export const memberRules: readonly ((facts: Facts) => readonly Finding[])[] = [
 	},
 
 	({ advertiseAddress, isDev, members }) =>
-		!isDev && isLoopback(advertiseAddress) && members.some(({ Addr, Status }) => Status === aliveStatus && !isLoopback(Addr))
+		!isDev &&
+		isLoopback(advertiseAddress) &&
+		members.some(({ Addr, Status }) => Status === aliveStatus && !isLoopback(Addr))
 			? [
 					failure(
 						"advertise-loopback",
@@ -141,7 +143,8 @@ function forgottenServer(name: string): Finding {
 function failedMembers(facts: Facts): readonly Finding[] {
 	const { members, leader, servers, isOnEtcd } = facts;
 	const voters = servers.filter(({ isVoter }) => isVoter);
-	const hasQuorum = leader !== "" || voters.filter(({ isAlive }) => isAlive).length >= requiredServerCount(voters.length, facts);
+	const hasQuorum =
+		leader !== "" || voters.filter(({ isAlive }) => isAlive).length >= requiredServerCount(voters.length, facts);
 
 	return members
 		.filter(({ Status }) => Status === failedStatus)

@@ -80,7 +80,11 @@ function noLeader(facts: Facts, nowMs: number): readonly Finding[] {
 	const needed = requiredServerCount(voters.length, facts);
 	const text = "there is no leader, so nothing can be written";
 
-	if (facts.certificates.some(({ isServerCertificate, notAfterMs }) => isServerCertificate === true && notAfterMs <= nowMs)) {
+	if (
+		facts.certificates.some(
+			({ isServerCertificate, notAfterMs }) => isServerCertificate === true && notAfterMs <= nowMs,
+		)
+	) {
 		return [
 			failure(
 				"no-leader",

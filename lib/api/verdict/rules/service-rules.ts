@@ -164,7 +164,13 @@ function checkProblems(check: Check): readonly Finding[] {
 	const [, code, advice = "look at the program's log, and run the check manually"] =
 		causes.find(([pattern]) => pattern.test(check.Output)) ?? [];
 	const fallbackCode = `${isService ? "service" : "node"}-${isCritical ? "critical" : "warning"}` as const;
-	return [createProblem(code ?? fallbackCode, `${effect}: check ${JSON.stringify(Name || CheckID)}: ${lastLine(check)}`, advice)];
+	return [
+		createProblem(
+			code ?? fallbackCode,
+			`${effect}: check ${JSON.stringify(Name || CheckID)}: ${lastLine(check)}`,
+			advice,
+		),
+	];
 }
 
 function describeInstance({ ServiceName, ServiceID, Node }: Check): string {
@@ -190,7 +196,9 @@ function isDnsLabel(name: string): boolean {
 }
 
 /** Returns the keys that occur more than once, each with all its values. */
-function findDuplicates(pairs: readonly (readonly [string, string])[]): readonly (readonly [string, readonly string[]])[] {
+function findDuplicates(
+	pairs: readonly (readonly [string, string])[],
+): readonly (readonly [string, readonly string[]])[] {
 	const groups = new Map<string, string[]>();
 	for (const [key, value] of pairs) {
 		const group = groups.get(key);

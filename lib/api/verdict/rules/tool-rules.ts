@@ -59,7 +59,12 @@ function toolProblems(tool: Tool, nowMs: number): readonly Finding[] {
 			const details = { ...subject, Reason: Text };
 			const [code, severity] = [...severities].find(([known]) => known === Code) ?? [];
 			if (code === undefined)
-				return failure(isBalancer ? "balancer-problem" : "tool-problem", `${toolName}: ${Text} (${Code})`, Advice, details);
+				return failure(
+					isBalancer ? "balancer-problem" : "tool-problem",
+					`${toolName}: ${Text} (${Code})`,
+					Advice,
+					details,
+				);
 			return (severity === "failure" ? failure : warning)(code, `${toolName}: ${Text}`, Advice, details);
 		});
 	}
@@ -71,7 +76,8 @@ function toolProblems(tool: Tool, nowMs: number): readonly Finding[] {
 		? `${outdated.length} of its ${Files.length} files failed to render or are missing current data`
 		: Summary;
 	const details = { ...subject, Reason: reason };
-	if (isToolStarting(tool, nowMs)) return [warning("starting", `${toolName} is starting: ${reason}`, defaultAdvice, details)];
+	if (isToolStarting(tool, nowMs))
+		return [warning("starting", `${toolName} is starting: ${reason}`, defaultAdvice, details)];
 	const text = `${toolName} is not ready: ${reason}`;
 	return [
 		isBalancer && !Ready

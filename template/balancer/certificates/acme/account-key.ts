@@ -1,5 +1,5 @@
 import { createHash, createPublicKey, generateKeyPairSync, type KeyObject } from "node:crypto";
-import { type JsonObject, asList, asString } from "../../../../lib/json/json-object.ts";
+import { asList, asString, type JsonObject } from "../../../../lib/json/json-object.ts";
 import { privateKeyText } from "../pair.ts";
 import type { Secret } from "../secret.ts";
 import type { KeyKind } from "../shared-key.ts";

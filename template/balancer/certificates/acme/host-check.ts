@@ -59,7 +59,12 @@ export async function awaitToken(host: string, token: string, clock: Clock, opti
 	}
 }
 
-async function requestChallenge(host: string, address: string, token: string, { port, thumbprint, signal }: HostCheckOptions) {
+async function requestChallenge(
+	host: string,
+	address: string,
+	token: string,
+	{ port, thumbprint, signal }: HostCheckOptions,
+) {
 	if (linkLocal.test(address)) return "silent";
 
 	const url = new URL(

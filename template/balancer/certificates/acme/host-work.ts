@@ -185,7 +185,8 @@ export class HostWork {
 			this.#providerBackoff = { failures: failures + 1, untilMs: providerRetryMs(failures, error, clock.nowMs()) };
 
 			if (isNewProblem || failures === 0) log.warn(`cannot order a certificate for ${this.#host}: ${error.message}`);
-			if (isNewProblem) await this.#updateState((state) => ({ ...state, record: { ...state.record, dnsProblem: error.message } }));
+			if (isNewProblem)
+				await this.#updateState((state) => ({ ...state, record: { ...state.record, dnsProblem: error.message } }));
 			return undefined;
 		}
 	}
@@ -213,7 +214,10 @@ export class HostWork {
 		}
 	}
 
-	#updateState(change: (state: OrderState, nowMs: number) => OrderState | undefined, extraChanges: Changes = {}): Promise<boolean> {
+	#updateState(
+		change: (state: OrderState, nowMs: number) => OrderState | undefined,
+		extraChanges: Changes = {},
+	): Promise<boolean> {
 		const { records, clock } = this.#deps;
 		return records.update([this.#key, this.#limitsKey], () => {
 			const state = this.state();

@@ -1,7 +1,7 @@
 import { createPrivateKey } from "node:crypto";
 import { errorMessage } from "../../../../lib/errors.ts";
 import { renewalId } from "../../../../lib/x509/index.ts";
-import { checkedPem, certificateNames } from "../pair.ts";
+import { certificateNames, checkedPem } from "../pair.ts";
 import { parsePemFile } from "../pem-file.ts";
 import { namesIn } from "../subjects.ts";
 import { AcmeError, type IssuedCertificate } from "./ca.ts";

@@ -105,9 +105,11 @@ class SimulatedWorld {
 				return changes !== undefined;
 			},
 		};
+
 		const release = async () => {
 			this.isLocked = false;
 		};
+
 		return new Orderer({
 			...{
 				records,
@@ -220,6 +222,7 @@ test("many new hosts stay within the limit of orders, also across restarts, and 
 	await world.run(6 * minuteMs);
 	await world.restart();
 	await world.run(6 * minuteMs);
+
 	expect(world.orders.length).toBe(250 + 18);
 	expect(world.issued.filter(({ host }) => host === shop).length).toBe(2);
 	expect(world.problem(`site${count - 1}.com`)).toContain(
@@ -304,15 +307,18 @@ test("follows the CA's renewal window, even if it changes later", async () => {
 		endMs: world.startMs + to * dayMs,
 		retryAtMs: undefined,
 	});
+
 	world.window = () => between(70, 72);
 	await world.run(hourMs);
 	const renewAtMs = world.state().record.certificate?.renewAtMs ?? 0;
 	expect(Math.floor((renewAtMs - world.startMs) / (2 * dayMs))).toBe(35);
+
 	await world.run(dayMs);
 	expect([world.state().record.certificate?.renewAtMs, world.asks]).toEqual([
 		renewAtMs,
 		[0, 6, 12, 18, 24].map((hours) => hours * hourMs),
 	]);
+
 	// If the CA always asks for a renewal, it gets five orders in a row, and then one every 34 hours.
 	world.window = () => between(0, 1);
 	await world.run(3 * dayMs);
@@ -334,15 +340,19 @@ test("a DNS provider that fails costs no order and no certificate, and is tried 
 	const world = new SimulatedWorld([shop]);
 	world.lifetimeMs = 3 * hourMs;
 	await world.run(minuteMs);
+
 	const before = world.state();
 	let trials = 0;
+
 	world.prepare = () => {
 		trials++;
 		throw new AcmeError("pending", "slow down", { retryAtMs: world.clock.nowMs() + 20 * minuteMs });
 	};
+
 	await world.run(2.5 * hourMs);
 	expect([trials, world.orders.length, world.problem()]).toEqual([2, 1, "slow down"]);
 	expect(world.state()).toEqual({ ...before, record: { ...before.record, dnsProblem: "slow down" } });
+
 	world.prepare = () => "dns-01";
 	await world.restart();
 	await world.run(1_000);

@@ -3,7 +3,7 @@ import { pause } from "../../../../lib/env/index.ts";
 import { errorMessage } from "../../../../lib/errors.ts";
 import type { OrderedCertificate } from "../copies.ts";
 import { hourMs, minuteMs } from "../order-limits.ts";
-import { parseHostRecord, isNewerThan } from "../order-records.ts";
+import { isNewerThan, parseHostRecord } from "../order-records.ts";
 import { storeKeys } from "../store-keys.ts";
 import type { ChallengeRecords } from "./challenge-records.ts";
 import { HostWork, type LockTerm, type WorkDependencies } from "./host-work.ts";

@@ -43,6 +43,7 @@ async function respond(request: IncomingMessage, response: ServerResponse): Prom
 	const path = request.url ?? "";
 	const [status, body, headers] =
 		fixed[path] ?? reply(path, JSON.parse(Buffer.from(payload, "base64url").toString() || "{}"));
+
 	response
 		.writeHead(status, { "replay-nonce": "nonce", connection: "close", ...headers })
 		.end(typeof body === "string" ? body : JSON.stringify(body));
@@ -181,6 +182,7 @@ test("reads the renewal window of a certificate, and refuses an empty one", asyn
 	const id = [keyId(new X509Certificate(issuer.cert).publicKey), Buffer.from(leaf.serialNumber, "hex")]
 		.map((part) => part.toString("base64url"))
 		.join(".");
+
 	expect([renewalId(leaf.raw), parseIssuedCertificate(shop, key + cert).renewalId]).toEqual([id, id]);
 	const [start, end] = ["2026-02-01T00:00:00Z", "2026-02-03T00:00:00Z"];
 	reply = (path) => [
@@ -188,6 +190,7 @@ test("reads the renewal window of a certificate, and refuses an empty one", asyn
 		{ suggestedWindow: { start, end: path === `/renewalInfo/${id}` ? end : start } },
 		{ "retry-after": "60" },
 	];
+
 	expect(await connect().renewalWindow(id)).toEqual({
 		startMs: Date.parse(start),
 		endMs: Date.parse(end),

@@ -1,7 +1,7 @@
 import { createHash, createPrivateKey } from "node:crypto";
 import { Backoff } from "../../../../lib/async/backoff.ts";
 import { pause } from "../../../../lib/env/index.ts";
-import { type JsonObject, asList, asObject, asString } from "../../../../lib/json/json-object.ts";
+import { asList, asObject, asString, type JsonObject } from "../../../../lib/json/json-object.ts";
 import { createSigningRequest } from "../../../../lib/x509/index.ts";
 import { minuteMs, registeredDomain } from "../order-limits.ts";
 import { isToken } from "../order-records.ts";
@@ -136,7 +136,10 @@ export class AcmeCa implements Ca {
 
 		const requireValid = (reply: AcmeReply) => {
 			if (reply.json["status"] === "valid") return;
-			throw new AcmeError("host", `the CA could not validate the host: ${problemText(findChallenge(reply)?.["error"])}`);
+			throw new AcmeError(
+				"host",
+				`the CA could not validate the host: ${problemText(findChallenge(reply)?.["error"])}`,
+			);
 		};
 
 		const pending: { readonly url: unknown; readonly reply: AcmeReply; readonly challenge: JsonObject }[] = [];

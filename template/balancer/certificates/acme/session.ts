@@ -1,8 +1,8 @@
 import { createPrivateKey, type KeyObject, sign } from "node:crypto";
 import type { Clock } from "../../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../../lib/errors.ts";
-import { exchange, type Reply, parseRetryAfter } from "../../../../lib/fetch/exchange.ts";
-import { type JsonObject, asObject, parseObject, asString } from "../../../../lib/json/json-object.ts";
+import { exchange, parseRetryAfter, type Reply } from "../../../../lib/fetch/exchange.ts";
+import { asObject, asString, type JsonObject, parseObject } from "../../../../lib/json/json-object.ts";
 import type { Logger } from "../../../../lib/log/index.ts";
 import { certificatesIn } from "../../../../lib/tls/pem.ts";
 import { dayMs } from "../order-limits.ts";
@@ -128,7 +128,11 @@ export class AcmeSession {
 
 		try {
 			const url = await this.resource("keyChange");
-			const change = signJws(this.#key, { jwk: publicJwk(this.#key), url }, { account: kid, oldKey: publicJwk(previous) });
+			const change = signJws(
+				this.#key,
+				{ jwk: publicJwk(this.#key), url },
+				{ account: kid, oldKey: publicJwk(previous) },
+			);
 			await this.#sendSigned(url, { kid }, change, previous);
 			log.info("replaced the key of the ACME account");
 		} catch (error) {
@@ -175,7 +179,9 @@ export class AcmeSession {
 
 		for (let attempt = 1; ; attempt++) {
 			nonce ??= replayNonce(
-				await this.#forAllHosts(async () => this.#requireSuccess(await this.#send("HEAD", await this.resource("newNonce")))),
+				await this.#forAllHosts(async () =>
+					this.#requireSuccess(await this.#send("HEAD", await this.resource("newNonce"))),
+				),
 			);
 			const reply = await this.#send("POST", url, JSON.stringify(signJws(key, { nonce, url, ...identity }, payload)));
 

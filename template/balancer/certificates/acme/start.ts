@@ -4,7 +4,7 @@ import { withoutProviderSecrets } from "../../../../lib/routes/secret-variables.
 import { openProvider } from "../../dns/providers.ts";
 import { ProviderVariables } from "../../dns/variables.ts";
 import type { Copies, OrderedCertificate } from "../copies.ts";
-import { type KeySharing, ensureSharedKey } from "../shared-key.ts";
+import { ensureSharedKey, type KeySharing } from "../shared-key.ts";
 import { storeKeys } from "../store-keys.ts";
 import type { CertificateDependencies, CertificateSettings } from "../types.ts";
 import { accountKind, retiredAccountKeys } from "./account-key.ts";

@@ -48,6 +48,7 @@ test.each<[string, readonly Server[], number, number | RegExp]>([
 		log: silentLogger,
 		resolver: { resolveCname: async () => [] },
 	});
+
 	await place.add("a");
 	const outcome = place
 		.wait(["a", "b"], { isTrial: false, signal: new AbortController().signal })

@@ -48,7 +48,10 @@ export function compareProbes(
  * Returns whether the probes allow an ejected instance back: `no` keeps it out, `now` readmits it immediately, and
  * `later` leaves the decision to the counts and the ejection time.
  */
-export function decideReadmission(own: ProbeState | undefined, siblings: readonly ProbeState[]): "no" | "now" | "later" {
+export function decideReadmission(
+	own: ProbeState | undefined,
+	siblings: readonly ProbeState[],
+): "no" | "now" | "later" {
 	if (own === undefined) return "later";
 	if (siblings.length > 0 && siblings.every(({ hasFailedTwice }) => hasFailedTwice))
 		return own.failures === 0 ? "now" : "later";

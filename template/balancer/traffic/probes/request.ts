@@ -1,5 +1,5 @@
 import { selectInstances } from "../../../haproxy/index.ts";
-import { withLinkAddress, linkServerName } from "../../link/servers.ts";
+import { linkServerName, withLinkAddress } from "../../link/servers.ts";
 import type { RouteOptions } from "../../options/list.ts";
 import { withoutQuery } from "../../options/probe.ts";
 import type { Claim } from "../../routes/labels.ts";

@@ -105,7 +105,10 @@ function parseKeySource(raw: RawConfig): JwtConfig["source"] {
 		throw invalid(`exactly one of 'JWTValidationPubKeys', 'JWKSURL', or 'OIDCDiscoveryURL' must be set for type "jwt"`);
 	}
 
-	const [jwksCertificate, discoveryCertificate] = [readString(raw, "JWKSCACert"), readString(raw, "OIDCDiscoveryCACert")];
+	const [jwksCertificate, discoveryCertificate] = [
+		readString(raw, "JWKSCACert"),
+		readString(raw, "OIDCDiscoveryCACert"),
+	];
 	if (jwksCertificate !== "" && jwksUrl === "") {
 		throw invalid("'JWKSCACert' should not be set unless 'JWKSURL' is set");
 	}

@@ -78,6 +78,7 @@ describe("a login", () => {
 			rule({ bindType: "templated-policy", bindName: "builtin/service", bindVariable: `\${value.user}` }),
 		];
 		const { acl, valid, loginWith } = await startLogins(method({ maxTokenTtlMs: 300_000 }), rules);
+
 		await acl.setRole(role("r"), write);
 		await acl.setPolicy(policy("p"), write);
 		const token = await loginWith(jwt(valid), { b: "1", a: "<x>" });
@@ -92,6 +93,7 @@ describe("a login", () => {
 			templatedPolicies: [{ template: "builtin/service", name: "bob" }],
 			expiresMs: token.createdMs + 300_000,
 		});
+
 		await acl.logout({ ...write, token: token.secretId });
 		expect((await acl.token(token.accessorId, read)).value).toBeUndefined();
 	});
@@ -141,6 +143,7 @@ describe("a login", () => {
 		const keys = [short.publicKey, edwards.publicKey, otherKeys.publicKey, publicKey].map(pem);
 		const { loginWith, valid } = await startLogins(method({}, { JWTValidationPubKeys: keys }));
 		const pss = { padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: constants.RSA_PSS_SALTLEN_DIGEST };
+
 		for (const [alg, hash, key] of [
 			["RS256", "SHA256", { key: short.privateKey }],
 			["PS256", "SHA256", { key: short.privateKey, ...pss }],
@@ -244,24 +247,29 @@ describe("keys of another server", () => {
 	it("stay valid for a day while the provider is down, which is asked once in ten seconds", async () => {
 		let isDown = false;
 		let requests = 0;
+
 		const url = await publish(() => {
 			requests++;
 			return isDown ? {} : { "/keys": keysOf(publicKey) };
 		});
+
 		const { valid, loginWith, clock } = await startLogins(
 			method({}, { JWTValidationPubKeys: undefined, JWKSURL: `${url}/keys` }),
 		);
 		const login = (kid: string) => loginWith(jwt({ ...valid, exp: 9e9 }, privateKey, { alg: "RS256", kid }));
 		const outcomes = async (...kids: string[]) =>
 			(await Promise.allSettled(kids.map(login))).map(({ status }) => status);
+
 		expect(await outcomes("k0", "k0", "k0")).toEqual(["fulfilled", "fulfilled", "fulfilled"]);
 		// The other request was made when the auth method was created.
 		expect(requests).toBe(2);
+
 		isDown = true;
 		clock.advance(600_000);
 		expect(await outcomes("new", "k0", "new")).toEqual(["rejected", "fulfilled", "rejected"]);
 		expect(await outcomes("new", "k0")).toEqual(["rejected", "fulfilled"]);
 		expect(requests).toBe(3);
+
 		clock.advance(24 * 3_600_000);
 		await expect(login("k0")).rejects.toThrow("fetching keys");
 		isDown = false;

@@ -29,7 +29,9 @@ export function withPrimary(local: AclEndpoints, primary: PrimaryDatacenter, fam
 				? local.cloneToken(accessorId, description, options)
 				: remote().cloneToken(accessorId, description, inPrimary(options)),
 		deleteToken: (accessorId, options) =>
-			isLocal(accessorId) ? local.deleteToken(accessorId, options) : remote().deleteToken(accessorId, inPrimary(options)),
+			isLocal(accessorId)
+				? local.deleteToken(accessorId, options)
+				: remote().deleteToken(accessorId, inPrimary(options)),
 
 		async setAuthMethod(method, options) {
 			if (method.tokenLocality === "global") {

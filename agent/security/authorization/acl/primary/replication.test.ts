@@ -95,9 +95,11 @@ describe("a datacenter that is not the primary one", () => {
 			},
 		});
 		const p = await first.setPolicy(policy("p", { rules: 'operator = "read"' }), write);
+
 		await first.setPolicy(policy("q", { rules: 'keyring = "read"' }), write);
 		const { acl, clock: ownClock } = await startDatacenters({ endpoints });
 		expect(reads).toEqual(expect.arrayContaining(["p", "q"]));
+
 		reads.length = 0;
 		await first.setPolicy({ ...p, rules: 'operator = "write"' }, write);
 		await clock.advanceAsync(3_000);
@@ -121,14 +123,17 @@ describe("a datacenter that is not the primary one", () => {
 		const own = async (secret: string) => (await acl.ownToken({ ...read, token: secret })).value?.accessorId;
 		const global = await first.acl.setToken(token(), true, write);
 		const local = await acl.setToken(token({ local: true }), true, write);
+
 		expect([await own(global.secretId), await own(local.secretId)]).toEqual([global.accessorId, local.accessorId]);
 		expect(asked).toEqual([global.secretId]);
 		expect((await acl.token(global.accessorId, read)).value).toEqual(global);
 		expect((await acl.expandedToken(global.accessorId, read)).value?.token).toEqual(global);
+
 		asked.length = 0;
 		expect(await Promise.all([own("x"), own("x")])).toEqual([undefined, undefined]);
 		expect(await own("x")).toBeUndefined();
 		expect(asked).toEqual(["x"]);
+
 		await clock.advanceAsync(2_000);
 		await own("x");
 		expect(asked).toEqual(["x", "x"]);

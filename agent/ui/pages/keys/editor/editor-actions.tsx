@@ -1,11 +1,11 @@
 import type { KvChanges } from "../../../../../lib/api/index.ts";
-import { parentFolder, isFolder, baseName } from "../../../api/key-names.ts";
+import { baseName, isFolder, parentFolder } from "../../../api/key-names.ts";
 import {
-	getAuthor,
 	copyKeys,
 	deleteKey,
 	deleteKeys,
 	exportKeys,
+	getAuthor,
 	importKeys,
 	type KeyValue,
 	type NewValue,
@@ -138,11 +138,15 @@ export function askForCopy(from: string, isMove: boolean): void {
 			if (to === from || typed === "") throw new Error("Type another name.");
 
 			const copy = (dry: boolean, overwrite: boolean) => copyKeys(from, to, { move: isMove, dry, overwrite });
-			confirmChanges({ title: `${verb} ${from} to ${to}`, verb, effect: "" }, await copy(true, true), async (overwrite) => {
-				const changes = await copy(false, overwrite);
-				navigate(linkToKey(to));
-				return changes;
-			});
+			confirmChanges(
+				{ title: `${verb} ${from} to ${to}`, verb, effect: "" },
+				await copy(true, true),
+				async (overwrite) => {
+					const changes = await copy(false, overwrite);
+					navigate(linkToKey(to));
+					return changes;
+				},
+			);
 		},
 	});
 }

@@ -6,12 +6,12 @@ import { confirmAction } from "../../../components/action.tsx";
 import { Diff } from "../../../components/diff.tsx";
 import { notify } from "../../../components/notices.tsx";
 import { linkToKey } from "../link.ts";
-import { displayText, decodeUtf8 } from "../text.ts";
+import { decodeUtf8, displayText } from "../text.ts";
 import { Author, reportWrite } from "./editor-actions.tsx";
 import { formatJson } from "./format-json.ts";
 import { merge } from "./merge.ts";
 import { openTextEditor, type TextEditor } from "./text-editor.ts";
-import { type Language, detectLanguage, languages } from "./tokens.ts";
+import { detectLanguage, type Language, languages } from "./tokens.ts";
 
 export interface EditKeyProps {
 	readonly name: string;
@@ -66,9 +66,11 @@ export function EditKey({ name, current, close }: EditKeyProps) {
 	};
 
 	const save = () => {
-		askToSave({ name, latest: () => draft.peek(), language: language.peek(), saved: finish }).catch((error: unknown) => {
-			notify(`Nothing was saved: ${describeError(error)}`);
-		});
+		askToSave({ name, latest: () => draft.peek(), language: language.peek(), saved: finish }).catch(
+			(error: unknown) => {
+				notify(`Nothing was saved: ${describeError(error)}`);
+			},
+		);
 	};
 
 	useEffect(() => {
@@ -177,7 +179,9 @@ function decodeValue(value: KeyValue | null): string {
 
 /** Compares contents as well as indexes, because locking changes a key's index but not its value. */
 function isSame(a: KeyValue | null, b: KeyValue | null): boolean {
-	return a?.index === b?.index || (a !== null && b !== null && a.flags === b.flags && decodeValue(a) === decodeValue(b));
+	return (
+		a?.index === b?.index || (a !== null && b !== null && a.flags === b.flags && decodeValue(a) === decodeValue(b))
+	);
 }
 
 interface ConflictNoticeProps {
