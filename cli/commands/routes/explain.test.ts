@@ -60,6 +60,6 @@ test("sums the balancers, names those that disagree, and ignores a balancer's pr
 			Problems: ["no answer (only at two)"],
 			Traffic: { Requests: 4, RequestsPerSecond: 0.2 },
 		},
-		{ Address: "b.test", State: "degraded", Problems: ["the balancers disagree: two does not report this"] },
+		{ Address: "b.test", State: "degraded", Problems: ["the balancers disagree: two does not report this route"] },
 	]);
 });
