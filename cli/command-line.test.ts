@@ -123,7 +123,8 @@ describe("command line", () => {
 		expect(short).toMatch(
 			/^Usage: disco COMMAND \[OPTIONS\]\n\nStart here\n {2}dev {12}Try disco with sample services\n/,
 		);
-		expect(names(short)).toHaveLength(17);
+		expect(names(short)).toHaveLength(18);
+		expect(names(short)).toContain("login");
 		const all = (await run(["help", "-all"])).stdout;
 		expect(names(all).sort()).toEqual(await allCommands());
 		expect(all.split("\n").filter((line) => line.length > 80)).toEqual([]);

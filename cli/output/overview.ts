@@ -22,7 +22,7 @@ const groups: readonly {
 		more: ["cluster", "operator", "validate", "reload", "notify", "migrate"],
 	},
 	{ title: "Gossip pool", main: [], more: ["join", "leave", "force-leave", "event", "exec"] },
-	{ title: "Credentials", main: [], more: ["login", "logout", "tls", "keygen", "keyring"] },
+	{ title: "Credentials", main: ["login"], more: ["logout", "tls", "keygen", "keyring"] },
 ];
 
 const nameWidth = 15;
