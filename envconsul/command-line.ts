@@ -1,6 +1,7 @@
 import { parseBasicAuth } from "../client/index.ts";
 import { DiscoError } from "../lib/errors.ts";
-import { type FlagSpecs, flagsHelp, type ParsedFlags, parseFlags } from "../lib/options/flags.ts";
+import { type FlagGroups, groupedFlagsHelp } from "../lib/options/flag-groups.ts";
+import { type FlagSpecs, type ParsedFlags, parseFlags } from "../lib/options/flags.ts";
 import { ignoredOptions } from "../lib/options/ignored-options.ts";
 import { withQuotingAdvice } from "../lib/options/quoting-advice.ts";
 import { isNoSignal } from "../lib/process/signal-name.ts";
@@ -8,7 +9,7 @@ import { vaultFlags, vaultFlagsToLayer } from "../lib/secrets/flags.ts";
 import { type Layer, parseWait } from "./config-schema.ts";
 import { parseSignal } from "./signal-name.ts";
 
-const specs = {
+export const specs = {
 	prefix: {
 		kind: "list",
 		placeholder: "path",
@@ -236,6 +237,30 @@ const specs = {
 	v: { kind: "bool", usage: "Print the version", aliases: ["version"] },
 } as const satisfies FlagSpecs;
 
+const helpGroups: FlagGroups<typeof specs> = {
+	"Common options": [
+		"prefix",
+		"secret",
+		"service",
+		"upcase",
+		"sanitize",
+		"once",
+		"file",
+		"format",
+		"on-change",
+		"config",
+		"consul-addr",
+		"consul-token-file",
+	],
+	"Source options": ["optional-prefix", "map", "default", "cache*", "service-*"],
+	"Variable options": ["separator", "no-prefix", "keep-existing", "pristine"],
+	"Command options": ["exec*", "wait", "command-retry", "kill-signal", "reload-signal"],
+	"Rolling restart options": ["restart-*", "ready*", "abort-after"],
+	"Connection options": ["consul-*", "max-stale"],
+	"Vault options": ["vault-*"],
+	"Logging and monitoring options": ["http", "log-*", "syslog*"],
+};
+
 /** The parsed command line. */
 export interface CommandLine {
 	readonly action: "run" | "help" | "version";
@@ -445,8 +470,7 @@ export function usage(): string {
 		"  disco-env -prefix app -file /run/app.env -on-change signal=HUP nginx",
 		"  disco-env -prefix app -format docker > app.env",
 		"",
-		"Options:",
-		flagsHelp(specs),
+		groupedFlagsHelp(specs, helpGroups),
 		"",
 		"Exit code: the command's, or 11 for a general error, 12 after the kill signal, 13 for an invalid option,",
 		"14 if a source cannot be read or the command cannot be started, 15 for an invalid configuration.",

@@ -1,7 +1,8 @@
 import { DiscoError } from "../lib/errors.ts";
 import { type LogFormat, type LogLevel, logLevels, parseLogFormat, parseLogLevel } from "../lib/log/index.ts";
 import { tryParseListenAddress } from "../lib/net/listen-address.ts";
-import { type FlagSpecs, flagsHelp, parseFlags } from "../lib/options/flags.ts";
+import { type FlagGroups, groupedFlagsHelp } from "../lib/options/flag-groups.ts";
+import { type FlagSpecs, parseFlags } from "../lib/options/flags.ts";
 import {
 	type LabelDialect,
 	parseDialects,
@@ -13,7 +14,7 @@ import { type ContainerPattern, parsePattern } from "./mapping/selection.ts";
 import { parseSource, type SourceOption } from "./sources/source-option.ts";
 import type { DeregistrationPolicy } from "./sync/deregistration.ts";
 
-const specs = {
+export const specs = {
 	ip: { kind: "string", usage: "Address to register for all services with published ports" },
 	internal: {
 		kind: "bool",
@@ -116,6 +117,14 @@ const specs = {
 	compat: { kind: "bool", usage: "Behave exactly like the original registrator (same as DISCO_COMPAT=1)" },
 } as const satisfies FlagSpecs;
 
+const helpGroups: FlagGroups<typeof specs> = {
+	"Common options": ["ip", "internal", "explicit", "labels", "tags", "token-file", "once", "dry"],
+	"Source options": ["docker", "source", "only", "exclude", "prefix"],
+	"Network options": ["network", "join-networks", "useIpFromLabel"],
+	"Registry options": ["owner", "drain", "deregister", "cleanup", "resync", "ttl*", "retry-*"],
+	"Logging and monitoring options": ["http", "log-*"],
+};
+
 /** Docker's default grace period between the stop signal and SIGKILL. */
 const drainMsDefault = 10_000;
 
@@ -184,8 +193,7 @@ Registry URIs:
 DOCKER_HOST or DOCKER_CONTEXT selects the Docker engine (default: /var/run/docker.sock, or else the current Docker context).
 With DISCO_REGISTRATOR_WAIT_FOR_DOCKER=true, the registrator waits for an engine that is unavailable at startup instead of exiting.
 
-Options:
-${flagsHelp(specs)}
+${groupedFlagsHelp(specs, helpGroups)}
 `;
 }
 

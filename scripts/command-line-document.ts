@@ -85,7 +85,9 @@ function paragraph(text: string): string {
 
 	if (text.startsWith("Options for the connection"))
 		return "It has the [options for the connection](#options-for-the-connection).";
-	if (/^(?:Options:\n)? {2}-/.test(text)) return `Options:\n\n${optionList(text)}`;
+
+	const options = /^(?:(Options|[\w ]+ options):\n)? {2}-/.exec(text);
+	if (options !== null) return `${options[1] ?? "Options"}:\n\n${optionList(text)}`;
 
 	const [first = "", ...rest] = lines;
 	const unindented = (some: readonly string[]) => some.map((line) => line.slice(2));

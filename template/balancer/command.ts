@@ -3,12 +3,13 @@ import { homedir } from "node:os";
 import { join, resolve } from "node:path";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { findUserId, makeDirs } from "../../lib/node/index.ts";
-import { type FlagSpecs, flagsHelp, parseFlags } from "../../lib/options/flags.ts";
+import { type FlagGroups, groupedFlagsHelp } from "../../lib/options/flag-groups.ts";
+import { type FlagSpecs, parseFlags } from "../../lib/options/flags.ts";
 import { optionSpecs, type RoutesConfig, type RoutesLayer, routeSettings, routesConfig } from "../config/index.ts";
 import { builtIns, builtInTemplate } from "./proxy/built-in.ts";
 import { RouteFiles } from "./proxy/files.ts";
 
-const balancerFlags = {
+export const balancerFlags = {
 	...routeSettings,
 	source: { kind: "string", placeholder: "path", usage: "Template to use instead of the built-in one" },
 	destination: {
@@ -22,6 +23,24 @@ const balancerFlags = {
 		usage: "Write the template and its configuration to this directory, and exit",
 	},
 } as const satisfies FlagSpecs;
+
+const helpGroups: FlagGroups<typeof balancerFlags> = {
+	"Common options": [
+		"acme-email",
+		"certificates",
+		"data-dir",
+		"http-port",
+		"https-port",
+		"trusted-proxies",
+		"access-log",
+	],
+	"Certificate options": ["acme-*", "dns-provider", "dns-wait", "key-file"],
+	"DNS record options": ["dns-records", "public-address"],
+	"Listener options": ["bind", "tcp-ports", "link-port", "http3", "tls-ciphers", "wait-for-ports"],
+	"Routing options": ["by-name", "names-only", "tags"],
+	"Template options": ["partials", "eject", "source", "destination"],
+	"Process options": ["kind", "program", "user"],
+};
 
 /**
  * Options whose environment variables begin with `DISCO_BALANCER_`, because the shorter name could refer to the agent
@@ -39,12 +58,11 @@ const ambiguousFlags = new Set([
 	"destination",
 ]);
 
-const help = `Usage: disco-template balancer [options]
+export const helpText = () => `Usage: disco-template balancer [options]
 
   Run HAProxy or nginx, and serve each service over HTTPS at the addresses in its Meta key "route".
 
-Options:
-${flagsHelp(balancerFlags)}
+${groupedFlagsHelp(balancerFlags, helpGroups)}
 
 Each option has an environment variable, such as DISCO_ACME_EMAIL. The prefix is DISCO_BALANCER_ for
 ${[...ambiguousFlags].map((name) => `-${name}`).join(", ")}.
@@ -69,7 +87,7 @@ export async function balancerCommand(
 ): Promise<number> {
 	const { values: given, inOrder, rest, help: wantsHelp } = parseFlags(args, { ...optionSpecs, ...balancerFlags });
 	if (wantsHelp) {
-		print(help);
+		print(helpText());
 		return 0;
 	}
 	if (rest.length > 0)

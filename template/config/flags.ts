@@ -1,5 +1,6 @@
 import { DiscoError } from "../../lib/errors.ts";
-import { type FlagSpecs, flagsHelp, parseFlags } from "../../lib/options/flags.ts";
+import { type FlagGroups, groupedFlagsHelp } from "../../lib/options/flag-groups.ts";
+import { type FlagSpecs, parseFlags } from "../../lib/options/flags.ts";
 import { ignoredOptions, noEffect } from "../../lib/options/ignored-options.ts";
 import { withQuotingAdvice } from "../../lib/options/quoting-advice.ts";
 import { vaultFlags, vaultFlagsToLayer } from "../../lib/secrets/flags.ts";
@@ -15,7 +16,7 @@ const int = (usage: string) => ({ kind: "int", usage, placeholder: "number" }) a
 const duration = (usage: string) => ({ kind: "duration", usage, placeholder: "duration" }) as const;
 const list = (usage: string, placeholder: string) => ({ kind: "list", usage, placeholder }) as const;
 
-/** The options, in the order of the help text (RUNNER.md "Flags"). */
+/** The options of disco-template (RUNNER.md "Flags"). */
 export const optionSpecs = {
 	template: list("Template, its destination and a command to run after changes; may be repeated", "SRC:DST:CMD"),
 	check: list(
@@ -105,6 +106,35 @@ export const optionSpecs = {
 	v: bool("Print the version"),
 	version: { ...bool("Print the version"), hidden: true },
 } as const satisfies FlagSpecs;
+
+const helpGroups: FlagGroups<typeof optionSpecs> = {
+	"Common options": [
+		"template",
+		"check",
+		"config",
+		"once",
+		"dry",
+		"exec",
+		"wait",
+		"consul-addr",
+		"consul-token-file",
+		"log-level",
+	],
+	"Template options": [
+		"verify",
+		"watch-templates",
+		"timeout",
+		"command-retry",
+		"template-error-fatal",
+		"default-*",
+		"dedup",
+	],
+	"Preview options": ["diff", "show-secrets", "no-commands", "parse-only"],
+	"Supervisor options": ["exec-*"],
+	"Connection options": ["consul-*", "max-stale", "source"],
+	"Vault options": ["vault-*"],
+	"Logging and monitoring options": ["http", "announce", "log-*", "syslog*"],
+};
 
 /** Commands that can be the first word of the command line. */
 export const commandNames = ["balancer", "plan", "record", "status", "test"] as const;
@@ -302,8 +332,7 @@ export function helpText(): string {
 		"  test SPEC...             Test templates with recorded data, without an agent",
 		"  record [options]         Print the data that templates use, as input for the test command",
 		"",
-		"Options:",
-		flagsHelp(optionSpecs),
+		groupedFlagsHelp(optionSpecs, helpGroups),
 		"",
 	].join("\n");
 }

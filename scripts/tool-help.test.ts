@@ -1,0 +1,20 @@
+import { expect, test } from "vitest";
+import { usage as envHelp, specs as envSpecs } from "../envconsul/command-line.ts";
+import type { FlagSpecs } from "../lib/options/flags.ts";
+import { helpText as registratorHelp, specs as registratorSpecs } from "../registrator/options.ts";
+import { balancerFlags, helpText as balancerHelp } from "../template/balancer/command.ts";
+import { helpText as templateHelp, optionSpecs as templateSpecs } from "../template/config/flags.ts";
+
+test.each<[string, () => string, FlagSpecs]>([
+	["disco-template", templateHelp, templateSpecs],
+	["disco-template balancer", balancerHelp, balancerFlags],
+	["disco-env", envHelp, envSpecs],
+	["disco-registrator", registratorHelp, registratorSpecs],
+])("the help of %s lists every option once, starting with the common ones", (_, formatHelp, specs) => {
+	const help = formatHelp();
+	const listed = help.match(/(?<=^ {2}-)[\w-]+/gm) ?? [];
+	const visible = Object.keys(specs).filter((name) => specs[name]?.hidden !== true);
+
+	expect(listed.toSorted()).toEqual(visible.toSorted());
+	expect(/^(.*)\n {2}-/m.exec(help)?.[1]).toBe("Common options:");
+});
