@@ -1,6 +1,7 @@
-# Images of the four programs. `docker build -t disco-all .` builds the last one, and `--target NAME` another one. Only Docker is needed.
-# The base images are ordinary public tags and can be replaced with --build-arg. Both must be of the same Debian release, because Node is copied
-# from one to the other.
+# Images of the four programs. `docker build -t disco-all .` builds the last one; `--target NAME` selects another. Only
+# Docker is needed.
+# The base images are ordinary public tags and can be replaced with --build-arg. Both must use the same Debian release,
+# because Node is copied from one to the other.
 ARG NODE_IMAGE=node:24-trixie-slim
 ARG HAPROXY_IMAGE=haproxy:3.2-trixie
 
@@ -27,10 +28,12 @@ RUN ln -s /opt/disco/disco.js /usr/local/bin/disco \
 	&& ln -s /opt/disco/disco-env.js /usr/local/bin/disco-env \
 	&& mkdir -p /data /home/node/.local/share && chown 1000:1000 /data \
 	&& ln -s /data /home/node/.local/share/disco && ln -s /data /var/lib/disco
-# `disco cluster init` and `join` keep everything in the volume: the agent's data by the links above, and the management token in this folder.
+# `disco cluster init` and `join` keep everything in the volume: the agent's data through the symlinks above, and the
+# management token in this directory.
 ENV NODE_ENV=production XDG_CONFIG_HOME=/data/config
 
-# Follows the conventions of Consul's official image, so that its definitions work with the image name replaced (docs/start/install.md).
+# Follows the conventions of Consul's official image, so that its definitions work with the image name replaced
+# (docs/start/install.md).
 FROM programs AS disco
 COPY images/consul/ /usr/local/bin/
 RUN chmod 755 /usr/local/bin/consul /usr/local/bin/docker-entrypoint.sh \
@@ -38,8 +41,8 @@ RUN chmod 755 /usr/local/bin/consul /usr/local/bin/docker-entrypoint.sh \
 USER node
 VOLUME /data /consul/data
 EXPOSE 8500 8600 8600/udp
-# With access control, `disco info` needs a token; the list of datacenters never does. With CONSUL_CLIENT_INTERFACE, the API is not
-# on loopback.
+# Checks the list of datacenters, which needs no token, unlike `disco info`. With CONSUL_CLIENT_INTERFACE, the API is
+# not on loopback.
 HEALTHCHECK --interval=10s --timeout=5s --start-period=20s CMD disco info || disco catalog datacenters \
 	|| disco catalog datacenters -http-addr="$(node -p 'os.networkInterfaces()[process.env.CONSUL_CLIENT_INTERFACE]?.[0].address ?? os.hostname()'):8500"
 ENTRYPOINT ["docker-entrypoint.sh"]
@@ -48,7 +51,7 @@ CMD ["agent", "-server", "-bootstrap", "-data-dir=/data", "-client=0.0.0.0", "-u
 # Takes the arguments of gliderlabs/registrator, so its published `docker run` lines work with the image name replaced.
 # It runs as root because Docker's socket belongs to root.
 FROM programs AS registrator
-# Definitions that wait for the agent in a script start the program by the original's path.
+# Setups that wait for the agent in a script start the program by the path that it has in the original image.
 RUN ln -s /opt/disco/disco-registrator.js /bin/registrator
 ENTRYPOINT ["disco-registrator"]
 CMD []
@@ -68,7 +71,7 @@ RUN node --version
 FROM haproxy-with-node AS haproxy
 COPY --from=build /src/dist /src/images/by-name.sh /opt/disco/
 RUN mkdir -p /run/disco && ln -s run/haproxy.sock /run/disco/ && chown haproxy:haproxy /run/disco
-# The registrator reports services in networks to which no container with this label is connected.
+# The registrator warns about services on networks that have no container with this label.
 LABEL disco.balancer=true
 USER haproxy
 STOPSIGNAL SIGTERM
@@ -94,7 +97,8 @@ FROM haproxy-with-node AS together
 COPY --from=build /src/dist /src/images/health-check.sh /src/images/health-check.cjs /opt/disco/
 # The health check needs socat, which older images of HAProxy lack.
 RUN command -v socat || { apt-get update && apt-get install -y --no-install-recommends socat && rm -rf /var/lib/apt/lists/*; }
-# /var/run becomes a relative link, because some versions of Docker refuse `docker cp` if the socket is mounted below an absolute one.
+# /var/run becomes a relative symlink, because some versions of Docker reject `docker cp` if the socket is mounted under
+# an absolute one.
 RUN ln -s /opt/disco/disco.js /usr/local/bin/disco \
 	&& ln -s /opt/disco/disco-template.js /usr/local/bin/disco-template \
 	&& ln -s /opt/disco/disco-registrator.js /usr/local/bin/disco-registrator \
@@ -111,10 +115,10 @@ FROM together AS edge
 # `disco-edge tools` installs these together with the programs.
 COPY --from=build /src/examples /opt/examples
 COPY --from=build /src/LICENSE* /opt/
-# `docker exec disco disco ...` finds its token in this folder. Further arenas of malloc would only cost memory.
+# `docker exec disco disco ...` finds its token in this directory. More malloc arenas would only cost memory.
 ENV XDG_CONFIG_HOME=/data/agent/config MALLOC_ARENA_MAX=1
 VOLUME /data
-# Fails if a program of this container or its HAProxy does not work, but not for the faults of applications (docs/start/install.md).
+# Fails if HAProxy or another program in this container is broken, but not if an application is (docs/start/install.md).
 # The timeout is long because the check is a long poll (images/held-checks.ts). It has its own, short timeouts.
 HEALTHCHECK --interval=5s --timeout=150s --retries=2 --start-period=30s CMD ["sh", "/opt/disco/health-check.sh", "/dev/disco-health.sock"]
 ENTRYPOINT ["node", "--max-semi-space-size=1", "--v8-pool-size=1", "--no-maglev", "/opt/disco/disco-start.js", "edge"]

@@ -1,7 +1,8 @@
 # The whole product behind a real HAProxy:   docker compose up demo
 #
-# Everything runs on Docker's default bridge, so that a container started by hand (`docker run -e SERVICE_5000_NAME=api IMAGE`) is
-# reached too. That network has no names, so the programs reach the agent through a socket in a shared volume.
+# Everything runs on Docker's default bridge, so that containers started by hand (`docker run -e SERVICE_5000_NAME=api
+# IMAGE`) are reachable too. That network has no DNS names, so the programs reach the agent through a socket in a shared
+# volume.
 # Ports are published on loopback only.
 #
 # The images are built here and never pulled, because anybody could publish images with these names. Add `--build` after a change.
@@ -34,7 +35,7 @@ services:
       retries: 30
     environment:
       CONSUL_LOCAL_CONFIG: '{"addresses": {"http": "0.0.0.0 unix:///run/agent/http.sock"}, "unix_sockets": {"mode": "0666"}}'
-      # Sends metrics and the way of each change to an OpenTelemetry receiver: DISCO_TELEMETRY=http://HOST:4318
+      # Sends metrics and a trace of each change to an OpenTelemetry receiver: DISCO_TELEMETRY=http://HOST:4318
       DISCO_TELEMETRY: "${DISCO_TELEMETRY:-}"
     labels: { SERVICE_IGNORE: "the agent is in the catalog by itself, as consul" }
 
@@ -44,7 +45,7 @@ services:
     build: { context: ., target: registrator }
     # HAProxy serves every registered service, so only containers with a SERVICE_NAME are registered (-explicit).
     command: ["-internal", "-explicit", "-cleanup", "consul-unix:///run/agent/http.sock"]
-    # Service ids begin with it: a new registrator container must know what the last one registered.
+    # Service IDs start with the hostname. It is fixed, so that a new container recognizes the previous one's services.
     hostname: registrator
     volumes: ["agent-socket:/run/agent", "${DOCKER_SOCK:-/var/run/docker.sock}:/var/run/docker.sock"]
     depends_on:

@@ -4,9 +4,9 @@ import ResultsReporter from "./scripts/test/reporter.ts";
 import { ListedOrder } from "./scripts/test/sequencer.ts";
 import { toolsPath } from "./test/support/tools.ts";
 
-// A project says how its files are loaded. test/suites.json says which command runs them.
+// A project defines how its files are loaded. test/suites.json defines which command runs them.
 
-/** Folders with unit tests. `test/` has the tests that cross folders and start real programs. */
+/** Directories with unit tests. `test/` holds the tests that span directories and start real programs. */
 const sources = "{agent,cli,client,lib,registrator,template,envconsul,images,examples,bench,scripts}";
 
 /** Same random cases in every run. */
@@ -15,7 +15,7 @@ const propertySeed = "test/support/property-seed.ts";
 const isLong = process.env["DISCO_LONG"] !== undefined;
 const isExploring = process.env["DISCO_EXPLORE"] !== undefined;
 
-/** The time-outs end tests that hang. They do not measure speed. */
+/** The timeouts only stop hanging tests. They do not measure speed. */
 const timeoutMs = isExploring ? 3_600_000 : isLong ? 600_000 : 120_000;
 
 export default defineConfig({
@@ -23,15 +23,15 @@ export default defineConfig({
 		// scripts/test/lane.ts sets the variable, because projects ignore --maxWorkers.
 		maxWorkers: Number(process.env["DISCO_TEST_WORKERS"] ?? 2),
 		pool: "forks",
-		// Node imports the files itself. Vite's runner would make each use of an import a call of a getter. `vi.mock` does
-		// not work this way.
+		// Node imports the files itself, because Vite's runner would turn each use of an import into a getter call.
+		// `vi.mock` does not work in this mode.
 		experimental: { viteModuleRunner: false, nodeLoader: false },
 		execArgv: ["--enable-source-maps", "--import", resolve("test/support/load-typescript.mjs")],
 		testTimeout: timeoutMs,
 		hookTimeout: timeoutMs,
 		// The default of one second is too short for a busy machine.
 		expect: { poll: { timeout: 30_000 } },
-		// Consul would ask its makers for a newer version.
+		// Keeps Consul from contacting HashiCorp to check for updates.
 		env: { PATH: toolsPath, CHECKPOINT_DISABLE: "1" },
 		// Files share their process, so no test may leave a variable behind.
 		unstubEnvs: true,

@@ -99,7 +99,7 @@ async function fill(host: string, token: string): Promise<string> {
 	return (await put("/v1/acl/token", { Policies: [{ Name: "read" }] })).SecretID;
 }
 
-console.log("\nserver's processor time per read, us: without access control, with a token\n");
+console.log("\nserver's CPU time per read, us: without access control, with a token\n");
 for (const name of ["disco", "consul"] as const) {
 	const agents: readonly Agent[] = [
 		await startAgent(name, "127.31.4.1"),

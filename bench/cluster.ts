@@ -58,7 +58,7 @@ async function sideBySide(): Promise<void> {
 			console.log(formatRow(name, figures, "/s"));
 			processorTimes.push(formatRow(name, processorUs, " us"));
 		}
-		console.log("\nprocessor time of all four agents for an answer\n");
+		console.log("\nCPU time of all four agents for an answer\n");
 		for (const line of processorTimes) console.log(line);
 	} finally {
 		for (const cluster of clusters) await cluster.close();

@@ -60,7 +60,7 @@ export async function dns(rounds: number, seconds: number): Promise<void> {
 			...agents.map(({ name, host, process }) => ({ name, host, pid: process.pid })),
 			{ name: "echo", host: echoHost, pid: child.pid },
 		];
-		console.log(`\nDNS, 200 questions outstanding, per second (per second of processor time); ratio disco : consul`);
+		console.log(`\nDNS, 200 questions outstanding, per second (per second of CPU time); ratio disco : consul`);
 		for (const load of loads) await compare(load, sides, rounds, seconds);
 		await underHttpLoad(sides.slice(0, 2), seconds);
 	} finally {

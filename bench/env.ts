@@ -59,7 +59,7 @@ function start(): void {
 	// On a busy machine, CPU time is more reliable than elapsed time.
 	for (const [name, words] of Object.entries(commands)) {
 		const perStart = Array.from({ length: 3 }, () => measureCpuMs(words));
-		console.log(`${name.padEnd(18)} ${formatSpread(spread(perStart), " ms")} of processor time`);
+		console.log(`${name.padEnd(18)} ${formatSpread(spread(perStart), " ms")} of CPU time`);
 	}
 }
 

@@ -179,7 +179,7 @@ try {
 			const of = (figure: keyof Awaited<ReturnType<typeof measure>>) =>
 				spread((results[at] ?? []).map((result) => result[figure])).median;
 			console.log(
-				`${name}, ${writers} writers: ${of("perSecond").toFixed(0)}/s, ${of("latencyMs").toFixed(1)} ms, ${of("processorUs").toFixed(0)} us of processor time for a write`,
+				`${name}, ${writers} writers: ${of("perSecond").toFixed(0)}/s, ${of("latencyMs").toFixed(1)} ms, ${of("processorUs").toFixed(0)} us of CPU time for a write`,
 			);
 		}
 	}

@@ -141,7 +141,7 @@ function print(label: string, count: number, logMb: number, empty: Recovery, ful
 		`${(full.tookMs / 1_000).toFixed(2)} s from the start (${(empty.tookMs / 1_000).toFixed(2)} with an empty log)`,
 		`${Math.round(count / tookS)} entries/s`,
 		`${(logMb / tookS).toFixed(0)} MB/s`,
-		`${((processorS * 1e6) / count).toFixed(1)} us of processor time an entry`,
+		`${((processorS * 1e6) / count).toFixed(1)} us of CPU time an entry`,
 		`${full.memoryMb.toFixed(0)} MB of memory`,
 	];
 	console.log(`${label.padEnd(8)}${figures.join("; ")}`);

@@ -74,7 +74,7 @@ try {
 		);
 		for (const { words, ownMs, vaultMs } of runs)
 			console.log(
-				`  processor time of ${words[1] ?? "consul-template"}: ${Math.round(ownMs / rounds)} ms, and ${Math.round(vaultMs / rounds)} ms in Vault`,
+				`  CPU time of ${words[1] ?? "consul-template"}: ${Math.round(ownMs / rounds)} ms, and ${Math.round(vaultMs / rounds)} ms in Vault`,
 			);
 	}
 } finally {

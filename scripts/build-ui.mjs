@@ -1,15 +1,15 @@
-// Builds dist/ui/: the pages of agent/ui with hashes in the names of their files, and each file compressed with gzip
-// and Brotli next to it.
+// Builds the web UI from agent/ui into dist/ui/. Asset names contain a content hash, and each asset gets a gzip and a
+// Brotli copy.
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
 import { brotliCompressSync, constants, gzipSync } from "node:zlib";
 import { build } from "esbuild";
 
-const folder = "dist/ui";
+const outputDir = "dist/ui";
 
 /**
- * Replaces CodeMirror's packages for parsers by what they return for a text without a language. The editor has its own
- * colours and never loads a parser, and these packages are a twelfth of the whole UI.
+ * Replaces CodeMirror's parser packages with stubs that behave as they do for plain text. The editor has its own
+ * highlighting and never loads a parser, and these packages make up a twelfth of the UI.
  */
 const withoutParsers = {
 	name: "without-parsers",
@@ -44,7 +44,7 @@ export async function buildUi() {
 
 	const { outputFiles } = await build({
 		entryPoints: ["agent/ui/main.tsx", "agent/ui/style/index.css"],
-		outdir: `${folder}/assets`,
+		outdir: `${outputDir}/assets`,
 		entryNames: "[name]-[hash]",
 		chunkNames: "[name]-[hash]",
 		write: false,
@@ -59,16 +59,16 @@ export async function buildUi() {
 		logLevel: "warning",
 	});
 
-	mkdirSync(`${folder}/assets`, { recursive: true });
+	mkdirSync(`${outputDir}/assets`, { recursive: true });
 	const written = new Set();
 
 	for (const { path, contents } of outputFiles) {
 		const name = basename(path);
-		const compressed = gzipSync(contents, { level: constants.Z_BEST_COMPRESSION });
-		const smallest = brotliCompressSync(contents);
-		writeFileSync(`${folder}/assets/${name}`, contents);
-		writeFileSync(`${folder}/assets/${name}.gz`, compressed);
-		writeFileSync(`${folder}/assets/${name}.br`, smallest);
+		const gzipped = gzipSync(contents, { level: constants.Z_BEST_COMPRESSION });
+		const brotli = brotliCompressSync(contents);
+		writeFileSync(`${outputDir}/assets/${name}`, contents);
+		writeFileSync(`${outputDir}/assets/${name}.gz`, gzipped);
+		writeFileSync(`${outputDir}/assets/${name}.br`, brotli);
 		written.add(name).add(`${name}.gz`).add(`${name}.br`);
 	}
 
@@ -76,8 +76,8 @@ export async function buildUi() {
 	const page = readFileSync("agent/ui/index.html", "utf8")
 		.replace("{{style}}", find(/^index-.*\.css$/))
 		.replace("{{script}}", find(/^main-.*\.js$/));
-	writeFileSync(`${folder}/index.html`, page);
+	writeFileSync(`${outputDir}/index.html`, page);
 
-	// An agent reads all files when its UI is opened for the first time, so it does not miss the old ones.
-	for (const name of readdirSync(`${folder}/assets`)) if (!written.has(name)) rmSync(`${folder}/assets/${name}`);
+	// Removing old assets is safe, because a running agent loads all files when its UI is first opened.
+	for (const name of readdirSync(`${outputDir}/assets`)) if (!written.has(name)) rmSync(`${outputDir}/assets/${name}`);
 }

@@ -1,8 +1,8 @@
 // Builds dist/: one bundled file for each program (esbuild), the web UI, and the typed client with its declarations
-// (tsc). Arguments choose programs by name, `ui` or `compiled`.
-// dist/NAME.js runs the parts dist/NAME.*.js. Some are loaded when they are first used, so that `disco kv get` does not
-// read the agent (three megabytes), and the registrator needs 45 MB instead of 57. `compiled` also stores compiled
-// functions, as a build without arguments does.
+// (tsc). Arguments select what to build: a program's name, `ui` or `compiled`.
+// dist/NAME.js runs the parts dist/NAME.*.js. Some are loaded on first use, so that `disco kv get` does not load the
+// agent (three megabytes), and the registrator needs 45 MB instead of 57. `compiled` also writes V8's code cache, as a
+// build without arguments does.
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
@@ -18,7 +18,7 @@ const programs = {
 	"gotext-engine": "template/gotmpl/engine-main.ts",
 	"disco-start": "images/main.ts",
 };
-/** Programs of further threads. Bundled CommonJS packages need the names of the banner. */
+/** Entry points of worker threads. The CommonJS packages bundled into them need the globals that `banner` defines. */
 const threads = {
 	disco: {
 		"disco.config-thread": "agent/config/thread.ts",
@@ -35,7 +35,7 @@ const banner = [
 	"const __dirname = __pathDirname(__filename);",
 ].join("\n");
 
-const divided = new Set(["disco", "disco-registrator", "disco-template", "disco-start"]);
+const splitPrograms = new Set(["disco", "disco-registrator", "disco-template", "disco-start"]);
 /** How long parts of earlier builds are kept, because a running program may still import one. */
 const partsKeptMs = 3_600_000;
 
@@ -55,7 +55,7 @@ const dockerodeExtras = {
 
 /**
  * Leaves out the parts of Fastify for schemas, logs and simulated requests. The agent does not use them, and would
- * spend a third of its start on reading them.
+ * spend a third of its startup time loading them.
  */
 const fastifyExtras = {
 	name: "fastify-extras",
@@ -80,9 +80,9 @@ const common = {
 	sourcemap: false,
 };
 
-const small = { write: false, bundle: true, platform: "node", format: "cjs", target: "node20", minify: true };
+const minifiedScript = { write: false, bundle: true, platform: "node", format: "cjs", target: "node20", minify: true };
 
-/** Modules of Node that need up to 4 ms each, and that many runs never use. */
+/** Built-in modules that take up to 4 ms each to load, and that many runs never use. */
 const lazyModules =
 	/var\s(import_\w+)=\s?require\(\s?"(node:(?:child_process|crypto|dns\/promises|http|os|readline|tls|worker_threads|zlib))"\);/g;
 
@@ -104,9 +104,9 @@ if (only.length === 0 || only.includes("compiled")) await storeCompiled();
 if (only.length === 0 && existsSync("client/index.ts")) {
 	rmSync("dist/client", { recursive: true, force: true, maxRetries: 5 });
 	// The client and the parts of lib/ that it imports are ES modules.
-	for (const folder of ["client", "lib"]) {
-		mkdirSync(`dist/${folder}`, { recursive: true });
-		write(`${folder}/package.json`, `${JSON.stringify({ type: "module" })}\n`);
+	for (const dir of ["client", "lib"]) {
+		mkdirSync(`dist/${dir}`, { recursive: true });
+		write(`${dir}/package.json`, `${JSON.stringify({ type: "module" })}\n`);
 	}
 	// Lint checks the types. The run is so short that optimizing the compiler would cost more than it saves.
 	const compiler = ["--max-opt=1", "node_modules/typescript/bin/tsc", "-p", "tsconfig.build.json", "--noCheck"];
@@ -116,19 +116,23 @@ if (only.length === 0 || only.includes("ui")) await buildUi();
 if (process.stderr.isTTY) console.error(`built dist/ in ${Date.now() - started} ms`);
 
 /**
- * Writes the program that stores compiled functions, and runs it for the programs that were built. Images run it again
- * with their own version of Node.
+ * Builds the program that writes the code cache, and runs it for the programs that were built. Images run it again with
+ * their own version of Node.
  */
 async function storeCompiled() {
-	const { outputFiles } = await build({ ...small, entryPoints: ["lib/start/compile.ts"], outfile: "disco.compile.js" });
+	const { outputFiles } = await build({
+		...minifiedScript,
+		entryPoints: ["lib/start/compile.ts"],
+		outfile: "disco.compile.js",
+	});
 	write("disco.compile.js", outputFiles[0].text);
 	execFileSync(process.execPath, ["dist/disco.compile.js"], { stdio: "inherit" });
 }
 
-/** A program that is started during the build gets the complete old or new file. */
+/** Writes a file atomically, so that a program started during the build never sees half of it. */
 function write(file, text, mode = 0o644) {
 	const unfinished = `dist/${file}.${process.pid}.new`;
-	// V8 compares only the length of a script with that of the compiled one.
+	// Remove the stale code cache, because V8 validates it only by the length of the script.
 	if (file.endsWith(".js")) rmSync(`dist/${file.replace(/\.js$/, ".compiled")}`, { force: true });
 	writeFileSync(unfinished, text, { mode });
 	renameSync(unfinished, `dist/${file}`);
@@ -140,17 +144,18 @@ async function buildProgram(name, entry) {
 	const { outputFiles } = await build({
 		...common,
 		entryPoints: { [name]: entry },
-		splitting: divided.has(name),
+		splitting: splitPrograms.has(name),
 		chunkNames: `${name}.[name]-[hash]`,
 		plugins: [dockerodeExtras, fastifyExtras],
 	});
+
 	const parts = await Promise.all(
 		outputFiles.map(async ({ path, text }) => ({ file: basename(path), code: await asPart(text) })),
 	);
 	const main = parts.find(({ file }) => file === `${name}.js`);
 
 	main.file = `${name}.main-${hash(main.code)}.js`;
-	const start = await starter(main.file);
+	const start = await buildLauncher(main.file);
 	return [...parts.map(({ file, code }) => write(file, code)), write(`${name}.js`, start, 0o755)];
 }
 
@@ -169,15 +174,16 @@ async function buildThreads(name) {
 }
 
 /**
- * Converts an ES module to a script with a function, because only scripts can be loaded with compiled functions.
- * lib/start/parts.ts runs it.
+ * Wraps an ES module in a function in a classic script, because only scripts can use the code cache. lib/start/parts.ts
+ * runs it.
  */
 async function asPart(code) {
-	// A CommonJS package that is a part of its own has only a default export, which esbuild converts.
+	// A chunk that holds just a CommonJS package has only a default export, which esbuild converts.
 	const statement = /^export \{[^}]*\};$/m.exec(code)?.[0];
 	const source = statement === undefined ? code : `${code.replace(statement, "")}\n${exportsObject(statement, code)}`;
 	const end =
 		statement === undefined ? "" : 'module.exports=Object.defineProperty(__partExports,"__esModule",{value:true})';
+
 	const { code: converted } = await transform(source, {
 		format: "cjs",
 		platform: "node",
@@ -185,7 +191,7 @@ async function asPart(code) {
 		supported: { "dynamic-import": false },
 		define: { "import.meta.url": "__importMetaUrl" },
 		minifyWhitespace: true,
-		// Node prints the line of an error that ends a program.
+		// Keep lines short, because Node prints the source line of an uncaught error.
 		lineLimit: 160,
 	});
 	const body = withLazyModules(converted.replace(/^#!.*\n/, ""));
@@ -217,8 +223,8 @@ function withLazyModules(code) {
 		);
 }
 
-/** Returns the small script with a program's name, which runs its parts. */
-async function starter(main) {
+/** Returns the small launcher script, dist/NAME.js, which runs a program's parts. */
+async function buildLauncher(main) {
 	const { outputFiles } = await build({
 		stdin: {
 			contents: [
@@ -229,7 +235,7 @@ async function starter(main) {
 			].join("\n"),
 			resolveDir: ".",
 		},
-		...small,
+		...minifiedScript,
 	});
 	return `#!/usr/bin/env node\n${outputFiles[0].text}`;
 }

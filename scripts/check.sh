@@ -1,4 +1,4 @@
-# Functions for other scripts, which read this file with `source`: each check counts as one test and is printed.
+# Helpers that other scripts `source`. Each check counts as one test and prints its result.
 passed=0
 failed=0
 

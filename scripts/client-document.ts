@@ -21,7 +21,7 @@ const program = ts.createProgram(["client/index.ts"], {
 const checker = program.getTypeChecker();
 
 /** Returns the names of a type's methods as code. */
-function methodsOf(type: ts.Type): string {
+function formatMethods(type: ts.Type): string {
 	const methods = type
 		.getProperties()
 		.filter((symbol) => checker.getTypeOfSymbol(symbol).getCallSignatures().length > 0);
@@ -39,14 +39,14 @@ function reference(): string {
 	const families = client.getProperties().flatMap((symbol) => {
 		const type = checker.getTypeOfSymbol(symbol);
 		const isFamily = type.isIntersection() || type.isClassOrInterface();
-		return isFamily ? [`| \`client.${symbol.name}\` | ${methodsOf(type)} |`] : [];
+		return isFamily ? [`| \`client.${symbol.name}\` | ${formatMethods(type)} |`] : [];
 	});
 
 	const functions = exported.filter((symbol) => checker.getAliasedSymbol(symbol).flags & ts.SymbolFlags.Function);
 	return [
 		"| object | calls |",
 		"|---|---|",
-		`| \`client\` | ${methodsOf(client)} |`,
+		`| \`client\` | ${formatMethods(client)} |`,
 		...families,
 		`| the module | ${functions.map(({ name }) => `\`${name}\``).join(", ")} |`,
 	].join("\n");
@@ -55,9 +55,10 @@ function reference(): string {
 const before = readFileSync(document, "utf8");
 const written = before.slice(0, before.indexOf(marker) + marker.length);
 if (!before.includes(marker)) throw new Error(`${document} has no line ${marker}`);
+
 const text = `${written}\n\n${reference().trimEnd()}\n`;
 if (!process.argv.includes("--check")) writeFileSync(document, text);
 else if (before !== text) {
-	console.error(`${document} does not say what client/ exports: npm run generate -- client`);
+	console.error(`${document} is not up to date; run npm run generate -- client`);
 	process.exitCode = 1;
 }

@@ -1,9 +1,9 @@
 /**
  * Writes docs/reference/command-line.md from the help texts of the four programs.
  *
- *   node --import ./test/support/load-typescript.mjs scripts/command-line-document.ts           writes it
- *   node --import ./test/support/load-typescript.mjs scripts/command-line-document.ts --check fails if the document is
- *   not up to date (npm run lint)
+ *   node --import ./test/support/load-typescript.mjs scripts/command-line-document.ts [--check]
+ *
+ * With --check, it only fails if the document is not up to date (npm run lint).
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { runCommandLine } from "../cli/command-line.ts";
@@ -22,20 +22,20 @@ const marker = "<!-- What follows is written by scripts/command-line-document.ts
 
 type Print = (text: string) => void;
 
-async function printed(run: (print: Print) => Promise<number>): Promise<string> {
+async function captureOutput(run: (print: Print) => Promise<number>): Promise<string> {
 	let text = "";
 	const exitCode = await run((part) => {
 		text += part;
 	});
-	if (exitCode !== 0) throw new Error(`a request for help ended with ${exitCode}: ${text}`);
+	if (exitCode !== 0) throw new Error(`a help command exited with ${exitCode}: ${text}`);
 	return text;
 }
 
-const unexpected = () => Promise.reject(new Error("a request for help must only print"));
+const unexpected = () => Promise.reject(new Error("a help command must only print"));
 
 /** Returns the help of a command of `disco`, for a terminal so wide that no line is wrapped. */
 const discoHelp = (args: readonly string[]) =>
-	printed((print) =>
+	captureOutput((print) =>
 		runCommandLine(args, {
 			stdout: (text) => print(text.toString()),
 			stderr: print,
@@ -71,7 +71,7 @@ function commandList(parent: string, summaries: readonly (readonly [string, stri
 		.join("\n");
 }
 
-const commandsIn = (help: string) =>
+const parseCommands = (help: string) =>
 	[...help.matchAll(commandLine)].map(([, name = "", summary = ""]) => [name, summary] as const);
 
 /** Converts a paragraph of a help text to Markdown. */
@@ -109,7 +109,7 @@ async function discoSections(words: readonly string[]): Promise<string[]> {
 	const subcommands =
 		title === "disco routes"
 			? Object.entries(routes.commands ?? {}).map(([name, { summary }]) => [name, summary] as const)
-			: commandsIn(help);
+			: parseCommands(help);
 	const heading = `${words.length === 1 ? "###" : "####"} ${title}`;
 	const own = section(heading, help.replaceAll(commandLine, "").replace(/:(?=\n\n\n)/, "."));
 	const below = await Promise.all(subcommands.map(([name]) => discoSections([...words, name])));
@@ -120,7 +120,7 @@ async function discoSections(words: readonly string[]): Promise<string[]> {
 	];
 }
 
-const topLevel = commandsIn(await discoHelp(["help", "-all"])).sort(([a], [b]) => (a < b ? -1 : 1));
+const topLevel = parseCommands(await discoHelp(["help", "-all"])).sort(([a], [b]) => (a < b ? -1 : 1));
 const sections = [
 	`## disco\n\n${commandList("disco", topLevel)}`,
 	`### Options for the connection\n\nNearly every command that talks to an agent has these options.\n\n${optionList(flagsHelp(clientFlags))}`,
@@ -129,10 +129,10 @@ const sections = [
 	section("## disco-template", templateHelp()),
 	section(
 		"### disco-template balancer",
-		await printed((print) => balancerCommand(["-h"], { variables: {}, print, render: unexpected })),
+		await captureOutput((print) => balancerCommand(["-h"], { variables: {}, print, render: unexpected })),
 	),
-	section("### disco-template status", await printed((print) => statusCommand(["-h"], print))),
-	section("### disco-template test", await printed((print) => testCommand(["-h"], print))),
+	section("### disco-template status", await captureOutput((print) => statusCommand(["-h"], print))),
+	section("### disco-template test", await captureOutput((print) => testCommand(["-h"], print))),
 	section("## disco-env", envHelp()),
 ];
 

@@ -2,9 +2,10 @@
 # A private Docker engine in its own network namespace, for tests. It uses no image registry and no port of this
 # machine.
 #
-#   scripts/docker-engine.sh start FOLDER [INDEX]   starts it; FOLDER/env then sets DISCO_NETNS and the variables of its clients
+#   scripts/docker-engine.sh start FOLDER [INDEX]   starts it; FOLDER/env then sets DISCO_NETNS and the variables
+#                                                   for its clients
 #   scripts/docker-engine.sh run FOLDER COMMAND...  runs COMMAND in its network namespace with these variables
-#   scripts/docker-engine.sh restart FOLDER         restarts the daemon with live-restore, so that its containers continue
+#   scripts/docker-engine.sh restart FOLDER         restarts the daemon with live-restore, so containers keep running
 #   scripts/docker-engine.sh stop FOLDER            stops it and removes the namespace and FOLDER
 #
 # INDEX (0-63, default 0) numbers bridges and namespaces, so that several engines can run. Needs root, dockerd,
@@ -66,7 +67,7 @@ choose_daemon() {
 
 	case $DISCO_DOCKER in
 	newest) daemon=(env "$path" "$tools/bin/dockerd-newest" "${current[@]}") ;;
-	# Debian's runc 1.1 does not know time namespaces.
+	# Debian's runc 1.1 does not support time namespaces.
 	29) daemon=(env "$path" "$tools/bin/dockerd-29" "${current[@]}" --feature time-namespaces=false) ;;
 	old) daemon=(dockerd --storage-driver overlay2) ;;
 	*) echo "docker-engine: DISCO_DOCKER must be newest, 29 or old" >&2 && return 1 ;;
@@ -131,7 +132,7 @@ set_live_restore() {
 	return 1
 }
 
-# Turns live-restore off again, because `stop` must end the containers.
+# Turns live-restore off again, because `stop` must stop the containers.
 restart() {
 	local folder=$1
 	# shellcheck disable=SC1091
@@ -147,7 +148,7 @@ stop() {
 	local folder=$1
 	stop_daemon "$folder"
 	if [ -f "$folder/netns" ]; then ip netns delete "$(cat "$folder/netns")" 2>/dev/null || true; fi
-	# Unmount the layers of containers that are still mounted; otherwise the folder cannot be removed.
+	# Unmount the layers of containers that are still mounted; otherwise the directory cannot be removed.
 	awk -v prefix="$folder/" 'index($2, prefix) == 1 { print $2 }' /proc/mounts | sort -r | xargs -r -n 1 umount -l 2>/dev/null || true
 	rm -rf "$folder"
 }

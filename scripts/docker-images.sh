@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Creates stand-ins for the public base images of the Dockerfile, for an engine that cannot reach a registry:
 #
-#   node:24-trixie-slim     Debian 13, the Node that we ship, this machine's npm, and the packages of package-lock.json in npm's cache
+#   node:24-trixie-slim     Debian 13, the Node that we ship, this machine's npm, and the packages of
+#                           package-lock.json in npm's cache
 #   haproxy:3.2-trixie      Debian 13 and HAProxy 3.2
 #   busybox:static          for the applications and clients of tests
 #

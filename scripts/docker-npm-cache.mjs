@@ -7,9 +7,9 @@ import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-const [npmFolder, target] = process.argv.slice(2);
+const [npmDir, target] = process.argv.slice(2);
 // This is the library with which npm itself reads and writes its cache.
-const cacache = createRequire(join(npmFolder, "package.json"))("cacache");
+const cacache = createRequire(join(npmDir, "package.json"))("cacache");
 const npm = (args, cwd) => execFileSync("npm", args, { cwd, encoding: "utf8" }).trim();
 const source = join(npm(["config", "get", "cache"]), "_cacache");
 const registry = npm(["config", "get", "registry"]).replace(/\/?$/, "/");
@@ -19,8 +19,7 @@ const locked = Object.entries(JSON.parse(readFileSync("package-lock.json", "utf8
 	.map(([path, entry]) => ({ name: path.split("node_modules/").at(-1), ...entry }));
 const listKey = (name) => `make-fetch-happen:request-cache:${registry}${name.replace("/", "%2f")}`;
 /**
- * npm asks for a list of versions in one of these formats, and the cache has only the one that any npm command used
- * last.
+ * npm requests a package's version list in one of these formats, but the cache holds only the one used last.
  */
 const listFormats = ["application/vnd.npm.install-v1+json; q=1.0, application/json; q=0.8, */*", "application/json"];
 
@@ -29,10 +28,12 @@ if (!hasAll(entries)) {
 	download();
 	entries = await cacache.ls(source);
 }
-// The native programs of the linters and test tools are most of the cache, and the build runs only that of esbuild.
+
+// Native binaries of linters and test tools make up most of the cache, and the build needs only esbuild's.
 const needed = locked.filter(({ name, cpu }) => cpu === undefined || name.startsWith("@esbuild/"));
 const archives = new Set(needed.map(({ integrity }) => integrity));
 const lists = new Map(locked.map(({ name }) => [listKey(name), name]));
+
 for (const { key, integrity, path, metadata } of Object.values(entries)) {
 	if (!archives.has(integrity) && !lists.has(key)) continue;
 	const content = lists.has(key) ? lockedVersions(lists.get(key), path) : readFileSync(path);
@@ -48,14 +49,14 @@ function hasAll(found) {
 	);
 }
 
-/** Fills this machine's cache by installing the packages into a temporary folder. */
+/** Fills this machine's cache by installing the packages into a temporary directory. */
 function download() {
-	const folder = mkdtempSync(join(tmpdir(), "disco-npm-"));
+	const dir = mkdtempSync(join(tmpdir(), "disco-npm-"));
 	try {
-		for (const file of ["package.json", "package-lock.json", ".npmrc"]) copyFileSync(file, join(folder, file));
-		npm(["ci", "--ignore-scripts"], folder);
+		for (const file of ["package.json", "package-lock.json", ".npmrc"]) copyFileSync(file, join(dir, file));
+		npm(["ci", "--ignore-scripts"], dir);
 	} finally {
-		rmSync(folder, { recursive: true, force: true });
+		rmSync(dir, { recursive: true, force: true });
 	}
 }
 

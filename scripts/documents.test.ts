@@ -7,13 +7,13 @@ import { projectFiles } from "./test/suites.ts";
 // Documents become outdated unless a test connects them with the code: every path and anchor in them must exist.
 
 const pages = projectFiles().filter((path) => path.endsWith(".md") && !path.startsWith("test/conformance/"));
-const textOf = (page: string) => readFileSync(page, "utf8").replaceAll(/^ *```[\s\S]*?^ *```$/gm, "");
+const readProse = (page: string) => readFileSync(page, "utf8").replaceAll(/^ *```[\s\S]*?^ *```$/gm, "");
 
-/** Returns whether a file exists, and has a heading for which GitHub makes the anchor. */
+/** Returns whether a link's file exists, and has a heading that matches the link's anchor on GitHub. */
 function exists(target: string): boolean {
 	const [path = "", anchor] = target.split("#");
 	if (anchor === undefined || !existsSync(path)) return existsSync(path);
-	return [...textOf(path).matchAll(/^#+ (.*)/gm)].some(
+	return [...readProse(path).matchAll(/^#+ (.*)/gm)].some(
 		([, title = ""]) =>
 			title
 				.toLowerCase()
@@ -24,7 +24,7 @@ function exists(target: string): boolean {
 
 it("pages link to files and headings that exist", () => {
 	const broken = pages.flatMap((page) =>
-		[...textOf(page).matchAll(/\]\((?!https?:)([^)\s]+)\)/g)]
+		[...readProse(page).matchAll(/\]\((?!https?:)([^)\s]+)\)/g)]
 			.map(([, link = ""]) => (link.startsWith("#") ? page + link : join(dirname(page), link)))
 			.flatMap((target) => (exists(target) ? [] : [`${page} links to ${target}`])),
 	);
@@ -35,13 +35,13 @@ it("pages name source files that exist", () => {
 	const source =
 		/`((?:agent|cli|registrator|template|envconsul|images|client|lib|scripts|test|bench|examples)\/[\w./-]+\.\w+)`/g;
 	const missing = pages.flatMap((page) =>
-		[...textOf(page).matchAll(source)].flatMap(([, path = ""]) => (exists(path) ? [] : [`${page} names ${path}`])),
+		[...readProse(page).matchAll(source)].flatMap(([, path = ""]) => (exists(path) ? [] : [`${page} names ${path}`])),
 	);
 	expect(missing).toEqual([]);
 });
 
 it("the manual's index lists every page", () => {
-	const index = textOf("docs/README.md");
+	const index = readProse("docs/README.md");
 	const manual = pages.filter((page) => /^docs\/(?!internals\/)/.test(page)).map((page) => relative("docs", page));
 	expect(manual.filter((name) => name !== "README.md" && !index.includes(`(${name})`))).toEqual([]);
 });
@@ -59,7 +59,7 @@ it("the README and the guides start disco-edge like docs/start/domains.md", () =
 it("comments refer only to documents in the repository", () => {
 	const files = projectFiles();
 	const documents = new Set(files.filter((path) => path.endsWith(".md")).map((path) => basename(path)));
-	// The Debian package has links for the former pages that its configuration files name.
+	// The Debian package ships symlinks for the old page names that its configuration files mention.
 	const isPackaged = (path: string) => /^scripts\/package\/files\/(agent|00-backup)\.hcl$/.test(path);
 	const sources = files.filter(
 		(path) => /\.(ts|mts|js|mjs|sh|hcl|ya?ml|ctmpl)$|Dockerfile$/.test(path) && !isPackaged(path),

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Searches for faults with new seeds and many rounds: npm run explore [-- STEP...]. It takes hours, and no release waits
-# for it.
+# Searches for bugs with new seeds and many rounds: npm run explore [-- STEP...]. It takes hours, and does not block a
+# release.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=scripts/steps.sh
@@ -26,7 +26,7 @@ step_invariants() {
 	suite containers edge-invariants && suite release edge-cluster-invariants
 }
 
-# Simulates thousands of clusters. `npm run sim -- seeds` continues with further seeds.
+# Simulates thousands of clusters. `npm run sim -- seeds` continues with more seeds.
 step_simulations() { suite quick agent/sim/ && suite check agent/sim/; }
 
 # Runs real agents under load and faults, with containers in a real Docker engine.
@@ -55,7 +55,7 @@ step_gossip() {
 		npm run --silent sim -- large --nodes 2000 &&
 		first=$(npm run --silent sim -- large --nodes 10000 --steps event | grep '^trace') &&
 		again=$(npm run --silent sim -- large --nodes 10000 --steps event | grep '^trace') || return 1
-	[ "$first" = "$again" ] || { echo "10,000 members: the same seed is not the same run" && return 1; }
+	[ "$first" = "$again" ] || { echo "10,000 members: the same seed produced different runs" && return 1; }
 }
 
 run_steps "$@"

@@ -22,7 +22,7 @@ interface Example {
 	readonly result: string | undefined;
 }
 
-function examplesOf(text: string): Example[] {
+function parseExamples(text: string): Example[] {
 	const pattern = /^```(gotmpl|handlebars)\n([\s\S]*?)\n```(?:\n\nResult:(?: `(.*)`|\n\n```text\n([\s\S]*?)\n```))?$/gm;
 	return [...text.matchAll(pattern)].map(([, language, contents = "", line, lines]) => ({
 		engine: language === "gotmpl" ? "go" : "handlebars",
@@ -54,23 +54,24 @@ it("has one entry for each function, and no others", async () => {
 		...logHelper(silentLogger, ""),
 		...blockHelpers({ iterationsLeft: 0 }),
 	};
-	const ofHandlebarsItself = ["if", "unless", "with", "lookup"];
-	const all = [...builtins.keys(), ...(await functionNames()), ...Object.keys(helpers), ...ofHandlebarsItself];
+	const handlebarsBuiltins = ["if", "unless", "with", "lookup"];
+	const all = [...builtins.keys(), ...(await functionNames()), ...Object.keys(helpers), ...handlebarsBuiltins];
 	expect(entries.flatMap(({ names }) => names).sort()).toEqual(all.sort());
 });
 
 it("calls each function in its example", () => {
 	const calls = (name: string, text: string) =>
-		examplesOf(text).some(({ contents }) => contents.split(/\W+/).includes(name));
+		parseExamples(text).some(({ contents }) => contents.split(/\W+/).includes(name));
 	expect(entries.filter(({ names: [name = ""], text }) => !calls(name, text)).map(({ names }) => names)).toEqual([]);
 });
 
 it("shows the results that the examples have, also with the other names of a function", async () => {
 	const sample = await sampleCase();
 	const withOtherNames = entries.flatMap(({ names: [first = "", ...others], text }) =>
-		others.flatMap((other) => examplesOf(text.replaceAll(new RegExp(`\\b${first}\\b`, "g"), other))),
+		others.flatMap((other) => parseExamples(text.replaceAll(new RegExp(`\\b${first}\\b`, "g"), other))),
 	);
-	for (const { result, ...template } of [...examplesOf(page), ...withOtherNames]) {
+
+	for (const { result, ...template } of [...parseExamples(page), ...withOtherNames]) {
 		const config = { ...sample.template, ...template };
 		if (result === undefined) {
 			// These examples are only parsed, because they need a server, have effects, or return random values.

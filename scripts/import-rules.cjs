@@ -9,7 +9,7 @@ const core = [
 	"lib",
 ];
 
-/** Which folder may import which. Everything else is forbidden. `.dependency-cruiser.cjs` enforces it. */
+/** Which directory may import which. Everything else is forbidden. `.dependency-cruiser.cjs` enforces it. */
 module.exports = {
 	lib: [],
 	client: ["lib"],

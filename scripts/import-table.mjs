@@ -7,9 +7,9 @@ const text = readFileSync(document, "utf8");
 const heading = "| directory | may import |\n|---|---|\n";
 
 /** Describes patterns in words, and returns directories unchanged. */
-const shown = (name) => (name.includes("(?!") ? "every `agent` directory except `sim`" : `\`${name}\``);
+const formatName = (name) => (name.includes("(?!") ? "every `agent` directory except `sim`" : `\`${name}\``);
 const table = Object.entries(rules).map(
-	([folder, allowed]) => `| \`${folder}\` | ${allowed.map(shown).join(", ") || "nothing"} |\n`,
+	([dir, allowed]) => `| \`${dir}\` | ${allowed.map(formatName).join(", ") || "nothing"} |\n`,
 );
 
 const start = text.indexOf(heading) + heading.length;

@@ -106,8 +106,8 @@ function thrownBy(run: () => unknown): unknown {
 
 const labelledBlocks = /^(?:group|haproxy\.backend|audit\.sink|auto_auth\.(?:method|sink))$/;
 
-/** Returns the keys of a block, which the parser lists when it refuses an unknown one. */
-function keysOf({ parse, largeBlocks }: Program, block: string): readonly string[] {
+/** Returns the keys of a block, which the parser lists when it rejects an unknown one. */
+function listKeys({ parse, largeBlocks }: Program, block: string): readonly string[] {
 	const path = block === "" ? [] : block.split(".");
 	const hcl = path.reduceRight(
 		(inner, key, at) => `${key} ${labelledBlocks.test(path.slice(0, at + 1).join(".")) ? '"label"' : ""} { ${inner} }`,
@@ -129,7 +129,7 @@ describe.each(programs)("the keys of $name", (program) => {
 		// An entry can describe a whole block, such as one with the keys of another block. Once it names one key, it must
 		// name all.
 		const below = (block: string): string[] =>
-			keysOf(program, block).flatMap((key) =>
+			listKeys(program, block).flatMap((key) =>
 				described.some((name) => name.startsWith(`${key}.`))
 					? [...(described.includes(key) ? [key] : []), ...below(key)]
 					: [key],
@@ -162,13 +162,15 @@ it("the variables of disco-edge each have an entry, and there are no others", ()
 		.filter((name) => /^edge.*(?<!\.test)\.ts$/.test(name))
 		.map((name) => `images/${name}`)
 		.concat("lib/telemetry/destinations.ts", "template/balancer/command.ts");
+
 	const variablesIn = (text: string) => text.match(/\bDISCO_\w*[A-Z\d]\b/g) ?? [];
 	/** The programs of the image set these for each other. */
 	const internal = ["DISCO_CONTAINER_OWNER", "DISCO_METRICS_SOCKETS", "DISCO_REGISTRATOR_WAIT_FOR_DOCKER"];
-	const ofOptions = [...Object.keys(routeSettings), "source", "destination"].map(
+	const optionVariables = [...Object.keys(routeSettings), "source", "destination"].map(
 		(name) => `DISCO_${name.toUpperCase().replaceAll("-", "_")}`,
 	);
-	const read = [...sources.flatMap((file) => variablesIn(readFileSync(file, "utf8"))), ...ofOptions];
+
+	const read = [...sources.flatMap((file) => variablesIn(readFileSync(file, "utf8"))), ...optionVariables];
 	const withoutPrefix = (names: readonly string[]) => new Set(names.map((name) => name.replace("BALANCER_", "")));
 	expect(withoutPrefix(variablesIn(toolPage))).toEqual(withoutPrefix(read.filter((name) => !internal.includes(name))));
 });

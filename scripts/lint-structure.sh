@@ -7,12 +7,12 @@ bin=node_modules/.bin
 # shellcheck source=scripts/check.sh
 source scripts/check.sh
 
-# Tests may import any folder, which is no cycle. If other code imports a test, dependency-cruiser still finds it.
+# Leave out tests, which may import any directory. dependency-cruiser still notices if other code imports a test.
 mapfile -t sources < <(find agent cli client lib registrator template envconsul images -name '*.ts' -o -name '*.tsx' |
 	grep -vE '\.(test|sim|bench)\.ts$|/testing/|^agent/sim/')
 
 check "dead code and dependencies (knip)" "$bin/knip" --no-progress
-check "imports between folders (dependency-cruiser)" "$bin/depcruise" --config .dependency-cruiser.cjs "${sources[@]}"
+check "imports between directories (dependency-cruiser)" "$bin/depcruise" --config .dependency-cruiser.cjs "${sources[@]}"
 check "docs/reference/client.md is what client/ exports" node --import tsx scripts/client-document.ts --check
 check "docs/reference/metrics.md lists all metrics" node --import tsx scripts/metrics-document.ts --check
 check "docs/reference/labels.md has the outcome of each label" node --import tsx scripts/labels-document.ts --check

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Checks types, format and the rules for single files. Each check counts as one test; the last line is `N passed, N
-# failed`.
+# Checks types, formatting and per-file rules. Each check counts as one test.
+# The last line is `N passed, N failed`.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 bin=node_modules/.bin

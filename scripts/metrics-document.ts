@@ -16,10 +16,10 @@ import { templateMetrics } from "../template/report/metrics.ts";
 const document = "docs/reference/metrics.md";
 const marker = "<!-- What follows is written by scripts/metrics-document.ts. -->";
 
-function section(title: string, table: MetricTable, nameOf = (name: string) => name): string {
+function section(title: string, table: MetricTable, formatName = (name: string) => name): string {
 	const rows = Object.entries(table)
 		.map(([key, { type, unit = "", help }]) => {
-			const name = nameOf(key);
+			const name = formatName(key);
 			const isInName = name.includes(`_${unit === "milliseconds" ? "ms" : unit}`);
 			const isUsual = type === (name.endsWith("_total") ? "counter" : "gauge");
 			const notes = [...(isUsual ? [] : [type]), ...(unit === "" || isInName ? [] : [unit])];

@@ -4,13 +4,14 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-const folder = process.argv[2];
+const dir = process.argv[2];
 const [written] = readFileSync("docs/reference/client.md", "utf8").split("\n<!-- ");
 const examples = [...written.matchAll(/^```ts\n([\s\S]*?)^```$/gm)].map(([, code]) => code);
 if (examples.length === 0) throw new Error("docs/reference/client.md has no example");
 examples.forEach((code, number) => {
-	writeFileSync(join(folder, `example-${number + 1}.ts`), code);
+	writeFileSync(join(dir, `example-${number + 1}.ts`), code);
 });
+
 const common = {
 	target: "ES2022",
 	lib: ["ES2023"],
@@ -19,11 +20,12 @@ const common = {
 	types: ["node"],
 	outDir: "out",
 };
-const ways = {
+const resolutionModes = {
 	node16: { module: "node16", moduleResolution: "node16" },
 	bundler: { module: "esnext", moduleResolution: "bundler", noEmit: true },
 };
-for (const [name, options] of Object.entries(ways)) {
+
+for (const [name, options] of Object.entries(resolutionModes)) {
 	const config = { compilerOptions: { ...common, ...options }, include: ["*.ts"] };
-	writeFileSync(join(folder, `tsconfig.${name}.json`), JSON.stringify(config));
+	writeFileSync(join(dir, `tsconfig.${name}.json`), JSON.stringify(config));
 }

@@ -95,8 +95,8 @@ done
 
 # A prerelease, such as 1.0.0-rc.1, must not reach users who follow a moving tag.
 [[ $version != *-* ]] || exit 0
-# A registry cannot move several tags at once. They move last, when it has accepted the same lists under the version's
-# tag.
+# A registry cannot move several tags atomically. So they move last, after it has accepted the same lists under the
+# version's tag.
 for tag in "${version%.*}" latest; do
 	for name in "${names[@]}"; do
 		push_list "$name" "$tag" ||

@@ -15,7 +15,7 @@ export function entriesOf(page: string): Entry[] {
 	});
 }
 
-/** Returns the section with this heading of the second level, including its subsections. */
+/** Returns the section with this second-level heading, including its subsections. */
 export function sectionOf(page: string, heading: string): string {
 	const section = page.split(/^## /m).find((part) => part.startsWith(`${heading}\n`));
 	if (section === undefined) throw new Error(`the page has no section "${heading}"`);

@@ -35,11 +35,12 @@ const report = await runLargePool({
 		);
 	},
 });
+
 for (const violation of report.violations) console.log(`violated: ${violation}`);
 const { user, system } = process.cpuUsage();
 console.log(`simulated        ${report.simulatedSeconds} s`);
-console.log(`packets sent     ${report.packetsPerNodeSecond.toFixed(1)} for each node and second`);
-console.log(`bytes sent       ${report.bytesPerNodeSecond.toFixed(0)} for each node and second`);
+console.log(`packets sent     ${report.packetsPerNodeSecond.toFixed(1)} per node per second`);
+console.log(`bytes sent       ${report.bytesPerNodeSecond.toFixed(0)} per node per second`);
 console.log(`trace            ${report.traceHash}`);
 console.log(
 	`cost             ${((user + system) / 1e6).toFixed(0)} s of CPU, ${(process.resourceUsage().maxRSS / 1e6).toFixed(1)} GB`,

@@ -31,6 +31,7 @@ async function convergence(nodeCount: number): Promise<void> {
 			while (publishedShare(nodeCount, 3, lossRate, rounds) < goal) rounds += 0.01;
 			return `${(rounds * 0.2).toFixed(2)} s`;
 		});
+
 		for (const { untilMs, packetsEach, bytesEach } of spreads) {
 			const ours = untilMs.map((ms) => `${((ms ?? Number.NaN) / 1000).toFixed(2)} s`).join(" | ");
 			console.log(`| ${lossRate * 100} % | disco | ${ours} | ${packetsEach.toFixed(0)} | ${bytesEach.toFixed(0)} |`);
@@ -49,11 +50,11 @@ async function jams(nodeCount: number): Promise<void> {
 	);
 	const base = { nodeCount, jammedShare: 0.05, freeMs: 50, minutes: 10, seed: 7 };
 	for (const jamMs of [2_000, 8_000, 16_000, 32_000]) {
-		const withIt = await measureFalseDeaths({ ...base, jamMs, lifeguard: true });
+		const withLifeguard = await measureFalseDeaths({ ...base, jamMs, lifeguard: true });
 		const without = await measureFalseDeaths({ ...base, jamMs, lifeguard: false });
 		const pair = (a: number, b: number) => `${a.toFixed(2)}, ${b.toFixed(2)}`;
 		console.log(
-			`| 5 % | ${jamMs / 1000} s, then free for ${base.freeMs / 1000} s | ${pair(withIt.byAnybody, without.byAnybody)} | ${pair(withIt.byOthers, without.byOthers)} |`,
+			`| 5 % | ${jamMs / 1000} s, then free for ${base.freeMs / 1000} s | ${pair(withLifeguard.byAnybody, without.byAnybody)} | ${pair(withLifeguard.byOthers, without.byOthers)} |`,
 		);
 	}
 }

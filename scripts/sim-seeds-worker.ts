@@ -3,13 +3,14 @@ import { type RunResult, runSeed } from "../agent/sim/cluster/index.ts";
 /** The result of one seed. */
 export type SeedReport = RunResult & { readonly seed: number; readonly cpuMs: number };
 
-/** Every seed that is a multiple of this number runs twice, to check that a seed always results in the same run. */
+/** Seeds that are a multiple of this number run twice, to check that runs are deterministic. */
 const twiceEvery = 100;
 
 async function report(seed: number): Promise<SeedReport> {
 	const before = process.cpuUsage();
 	const result = await runSeed(seed);
 	const { user, system } = process.cpuUsage(before);
+
 	let { violation } = result;
 	if (violation === undefined && seed % twiceEvery === 0 && (await runSeed(seed)).hash !== result.hash)
 		violation = "the second run of this seed differs from the first one";

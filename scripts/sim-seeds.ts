@@ -23,14 +23,15 @@ const { values, positionals } = parseArgs({
 const first = Number(values.seed ?? values.first);
 const count = values.seed === undefined ? Number(positionals[0] ?? 1_000) : 1;
 const jobs = Math.min(Number(values.jobs), count);
+
 if (![first, count, jobs].every((value) => Number.isInteger(value) && value > 0)) {
 	console.error("usage: npm run sim -- seeds [COUNT] [--first SEED] [--jobs PROCESSES], or --seed SEED [--trace]");
 	process.exit(2);
 }
 
 /**
- * These options save a fifth of the processor time: most objects live for less than a simulated second, errors are
- * frequent and nobody reads their stacks, and all functions are soon used often.
+ * These options save a fifth of the CPU time: most objects live for less than a simulated second, errors are frequent
+ * and their stacks are never read, and all functions quickly become hot.
  */
 const execArgv = [
 	"--min-semi-space-size=64",
@@ -40,11 +41,11 @@ const execArgv = [
 	...(values.trace ? [] : ["--stack-trace-limit=0"]),
 ];
 
-/** Time after which a seed counts as endless. The slowest ones take seconds. */
+/** A seed that runs longer than this is considered hung. The slowest ones take seconds. */
 const seedMsMax = 300_000;
 const progressEveryMs = 30_000;
 
-const began = performance.now();
+const startMs = performance.now();
 const sums = { simulatedMs: 0, cpuMs: 0, elections: 0, acknowledgedWrites: 0, lockGrants: 0, entries: 0 };
 let next = first;
 let done = 0;
@@ -52,12 +53,12 @@ let violations = 0;
 
 const seconds = (ms: number) => `${(ms / 1_000).toFixed(0)} s`;
 
-function violated(seed: number, what: string): void {
+function reportViolation(seed: number, what: string): void {
 	violations++;
-	console.log(`seed ${seed}: ${what}\n  repeat it with: npm run sim -- seeds --seed ${seed} --trace`);
+	console.log(`seed ${seed}: ${what}\n  reproduce it with: npm run sim -- seeds --seed ${seed} --trace`);
 }
 
-/** Runs seeds in one process until none is left. Starts another process if this one ends or hangs. */
+/** Runs seeds in one process until none is left. Starts another process if this one exits or hangs. */
 function runSeeds(program: string): Promise<void> {
 	return new Promise((resolve) => {
 		let child: ChildProcess;
@@ -83,13 +84,13 @@ function runSeeds(program: string): Promise<void> {
 			child.on("message", (report: SeedReport) => {
 				done++;
 				for (const name of Object.keys(sums) as (keyof typeof sums)[]) sums[name] += report[name];
-				if (report.violation !== undefined) violated(report.seed, report.violation);
+				if (report.violation !== undefined) reportViolation(report.seed, report.violation);
 				runNext();
 			});
 
 			child.on("exit", (code, signal) => {
 				if (running === undefined) return;
-				violated(running, `the process ended with ${signal ?? `code ${code}`}`);
+				reportViolation(running, `the process exited with ${signal ?? `code ${code}`}`);
 				start();
 			});
 
@@ -113,8 +114,9 @@ await build({
 	logLevel: "warning",
 	banner: { js: 'import { createRequire } from "node:module"; const require = createRequire(import.meta.url);' },
 });
+
 const progress = setInterval(() => {
-	console.log(`${done} of ${count} seeds, ${violations} violations, ${seconds(performance.now() - began)}`);
+	console.log(`${done} of ${count} seeds, ${violations} violations, ${seconds(performance.now() - startMs)}`);
 }, progressEveryMs);
 try {
 	await Promise.all(Array.from({ length: jobs }, () => runSeeds(program)));
@@ -122,10 +124,11 @@ try {
 	clearInterval(progress);
 	rmSync(dir, { recursive: true });
 }
+
 console.log(`seeds            ${count} (${first} to ${first + count - 1})`);
 console.log(`violations       ${violations}`);
 console.log(`virtual time     ${(sums.simulatedMs / 3_600_000).toFixed(1)} hours`);
-console.log(`real time        ${seconds(performance.now() - began)}, ${seconds(sums.cpuMs)} of processor time`);
+console.log(`real time        ${seconds(performance.now() - startMs)}, ${seconds(sums.cpuMs)} of CPU time`);
 console.log(
 	`in all clusters  ${sums.elections} elections, ${sums.entries} log entries, ${sums.acknowledgedWrites} acknowledged writes, ${sums.lockGrants} locks`,
 );

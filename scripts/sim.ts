@@ -43,10 +43,11 @@ const report = await runGossipScenario({
 	formed: Number(values.nodes) >= formedFrom,
 	faultSeconds: Number(values.seconds),
 });
+
 for (const violation of report.violations) console.log(`violated: ${violation}`);
 console.log(`simulated        ${report.simulatedSeconds} s, ${report.eventCount} events`);
 console.log(`false deaths     ${report.falseDeaths}`);
-console.log(`packets sent     ${report.packetsPerNodeSecond.toFixed(1)} for each node and second`);
-console.log(`bytes sent       ${report.bytesPerNodeSecond.toFixed(0)} for each node and second`);
+console.log(`packets sent     ${report.packetsPerNodeSecond.toFixed(1)} per node per second`);
+console.log(`bytes sent       ${report.bytesPerNodeSecond.toFixed(0)} per node per second`);
 console.log(`trace            ${report.traceHash}`);
 process.exitCode = report.violations.length > 0 ? 1 : 0;

@@ -10,7 +10,7 @@ if [ "$(id -u)" != 0 ]; then
 	exit 1
 fi
 
-# bash stays process 1, because Node would not collect the processes that Docker leaves behind.
+# bash stays process 1, because Node would not reap the processes that Docker leaves behind.
 # shellcheck disable=SC2016
 exec unshare --net --mount --pid --fork --kill-child --mount-proc bash -ec '
 	PATH=$PATH:/usr/sbin:/sbin

@@ -10,9 +10,11 @@ run_steps() {
 	for step in "$@"; do
 		declare -F "step_$step" >/dev/null || { echo "unknown step \"$step\"; choose from: ${steps[*]}" >&2 && exit 2; }
 	done
+
 	node scripts/build.mjs || exit 1
 	export DISCO_BUILT=1
 	trap 'exit 130' INT
+
 	for step in "$@"; do
 		began=$SECONDS
 		if "step_$step"; then
@@ -22,6 +24,7 @@ run_steps() {
 		fi
 		summary+="$outcome  $step ($((SECONDS - began)) s)"$'\n'
 	done
+
 	printf '\nAll steps took %s s:\n%s%s passed, %s failed\n' "$SECONDS" "$summary" "$passed" "$failed"
 	[ "$failed" = 0 ]
 }

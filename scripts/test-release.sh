@@ -39,8 +39,8 @@ step_etcd() {
 # Runs real agents under load and faults, with containers in a real Docker engine.
 step_soak() { bash scripts/soak.sh 3m --docker --seed 1; }
 
-# Runs `npm test` and `npm run check` on the Node that the packages contain. Its build stores functions that only this
-# Node can use.
+# Runs `npm test` and `npm run check` on the Node that the packages contain. The build then writes a code cache that
+# only this Node can use.
 step_node() {
 	(
 		unset DISCO_LONG

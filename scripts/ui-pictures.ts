@@ -1,4 +1,4 @@
-// Makes the pictures of the web UI in docs/images/. Run it after a build: npm run generate -- pictures
+// Takes the screenshots of the web UI in docs/images/. Run it after a build: npm run generate -- pictures
 import { chromium, type Page } from "playwright-core";
 import { type Scene, startScene } from "./ui-scene.ts";
 import { sampleFailures, sampleTraffic } from "./ui-traffic.ts";
@@ -30,7 +30,7 @@ const pictures: readonly (readonly [name: string, path: string, ready: (page: Pa
 		"",
 		async (page) => {
 			await button(page, "Show values of service/payments/prod/DB_HOST").click();
-			// The curve of the traffic needs some readings.
+			// The traffic chart needs a few samples.
 			await page.waitForTimeout(20_000);
 		},
 	],
@@ -38,7 +38,7 @@ const pictures: readonly (readonly [name: string, path: string, ready: (page: Pa
 
 /**
  * Makes the seconds of the scene look like the last hour in a real network, by changing times and addresses in the
- * agent's answers.
+ * agent's responses.
  */
 async function stretchTime(page: Page, { startMs }: Scene): Promise<void> {
 	const minuteMs = 60_000;

@@ -1,5 +1,5 @@
-// The datacenter in the pictures of the web UI: three servers, of which one is lost, failing services, routes, keys and
-// locks.
+// The datacenter shown in the web UI's screenshots: three servers (one of them lost), failing services, routes, keys
+// and locks.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -108,10 +108,10 @@ async function register(servers: readonly ClusterAgent[]): Promise<void> {
 	await client.event.fire("deploy", { payload: "api v2.14.0" });
 }
 
-/** The pauses spread the changes over the bars of a service. */
+/** Plays the scene's changes. The pauses spread them across the bars of a service's history. */
 async function play(servers: readonly ClusterAgent[]): Promise<void> {
 	const { client } = servers[0] as ClusterAgent;
-	const response = async (id: string, status: "passing" | "warning" | "critical", text: string) => {
+	const setCheck = async (id: string, status: "passing" | "warning" | "critical", text: string) => {
 		const { server = 1, address, port } = instances.find((each) => each.id === id) ?? {};
 		const output = `HTTP GET http://${address}:${port}/health: ${text}`;
 		await servers[server - 1]?.client.agent.updateCheck(id, { status, output });
@@ -124,23 +124,23 @@ async function play(servers: readonly ClusterAgent[]): Promise<void> {
 	await client.kv.put("app/web.json", '{\n  "port": 8080,\n  "workers": 8,\n  "log": "info"\n}\n', {
 		...{ author: "anna", note: "more workers for the sale" },
 	});
-	await response("cart-2", "warning", "429 Too Many Requests Output: ");
-	await response("api-4", "warning", "429 Too Many Requests Output: ");
+	await setCheck("cart-2", "warning", "429 Too Many Requests Output: ");
+	await setCheck("api-4", "warning", "429 Too Many Requests Output: ");
 	await sleep(500);
-	await response("api-4", "passing", "200 OK Output: ok");
+	await setCheck("api-4", "passing", "200 OK Output: ok");
 	await servers[2]?.end("SIGKILL");
 	await eventually("the removal", async () => (await client.catalog.service("scheduler")).value.length === 0, 90_000);
-	await response("api-6", "critical", '503 Service Unavailable Output: {"status":"down","error":"cache is not ready"}');
+	await setCheck("api-6", "critical", '503 Service Unavailable Output: {"status":"down","error":"cache is not ready"}');
 	await client.kv.put("service/payments/prod/DB_HOST", "10.0.0.6");
 
 	const exhausted =
 		"500 Internal Server Error Output: connection pool exhausted: postgres 10.0.0.6:5432 timeout after 5000ms";
-	for (const id of ["payments-1", "payments-2"]) await response(id, "critical", exhausted);
+	for (const id of ["payments-1", "payments-2"]) await setCheck(id, "critical", exhausted);
 	await sleep(500);
 	await client.kv.put("service/api/prod/DB_PASSWORD", "second-example");
 }
 
-/** Reports as two balancers and a template would. */
+/** Sends the reports that two balancers and a template would send. */
 async function announce(client: Client, ended: AbortSignal): Promise<void> {
 	const tool = { Name: "disco-template", Version: "", StartedAt: new Date().toISOString(), Ready: true };
 	const file = {
@@ -148,8 +148,11 @@ async function announce(client: Client, ended: AbortSignal): Promise<void> {
 		...{ WaitsFor: [], Uses: [{ Kind: "service" as const, Name: "api" }], Error: "", Diff: "" },
 		...{ ChangedAt: tool.StartedAt, Cause: "health.service(api)" },
 	};
+
 	for (let round = 0; !ended.aborted; round++) {
-		const Routes = Object.keys(services).flatMap((service, at) => routeOf(service, at, 50 + ((round * 7) % 13)));
+		const Routes = Object.keys(services).flatMap((service, at) =>
+			buildRouteReports(service, at, 50 + ((round * 7) % 13)),
+		);
 		for (const Host of ["edge-1", "edge-2"])
 			await client.consumers.announce({
 				...tool,
@@ -164,7 +167,7 @@ async function announce(client: Client, ended: AbortSignal): Promise<void> {
 	}
 }
 
-function routeOf(service: string, number: number, rate: number): readonly RouteReport[] {
+function buildRouteReports(service: string, number: number, rate: number): readonly RouteReport[] {
 	const [, address] = services[service] ?? [];
 	if (address === undefined) return [];
 	const traffic = (RequestsPerSecond: number, ErrorsPerSecond = 0) => ({
@@ -202,7 +205,7 @@ function routeOf(service: string, number: number, rate: number): readonly RouteR
 	];
 }
 
-/** Waits for changes as programs do, so that "Used by" lists them. */
+/** Opens blocking queries like real programs, so that they appear under "Used by". */
 function watch(host: string, signal: AbortSignal): void {
 	const clients = [
 		["health/service/api", { "X-Disco-Client": "disco-template;9;fra-1" }],

@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # Runs Debian's ZooKeeper in the foreground, for tests: scripts/zookeeper.sh FOLDER ADDRESS [PORT]
-# Its data is in FOLDER. SESSION_MS_MAX limits the time after which the session of a silent client ends. SIGTERM stops
-# it.
+# Its data is in FOLDER. SESSION_MS_MAX is the maximum session timeout. SIGTERM stops it.
 # `scripts/zookeeper.sh ask ADDRESS [PORT]` succeeds when it accepts connections.
 set -euo pipefail
 

@@ -1,4 +1,5 @@
-# Runs .ci/run. For a tag such as v1.2.3, it then publishes the images, the packages and their checksums (docs/operate/publish-images.md).
+# Runs .ci/run. For a tag such as v1.2.3, it then publishes the images, the packages and their checksums
+# (docs/operate/publish-images.md).
 name: CI
 
 on:
@@ -32,7 +33,7 @@ jobs:
           # The tests build earlier releases from the history.
           fetch-depth: 0
           persist-credentials: false
-      - name: Refuse a tag that differs from the version in package.json
+      - name: Reject a tag that differs from the version in package.json
         if: github.ref_type == 'tag'
         run: |
           expected=v$(node -p 'require("./package.json").version')
@@ -52,7 +53,7 @@ jobs:
           init-shell: none
       - run: .ci/run
 
-  # This job runs the code of dependencies, so it has no right to publish.
+  # This job runs the code of dependencies, so it has no permission to publish.
   packages:
     if: github.ref_type == 'tag'
     needs: test

@@ -6,8 +6,8 @@ import { createClient } from "disco/client";
 
 const requests = 100;
 
-/** Chooses one at random, weighted by `weight`. */
-function chosen(instances) {
+/** Picks an instance at random, in proportion to its `weight`. */
+function pickWeighted(instances) {
 	let left = Math.random() * instances.reduce((sum, { weight }) => sum + weight, 0);
 	for (const instance of instances) {
 		left -= instance.weight;
@@ -19,10 +19,11 @@ function chosen(instances) {
 async function* fromAgent() {
 	const client = createClient({ address: process.env.CONSUL_HTTP_ADDR });
 	let instances = [];
-	const ending = new AbortController();
+	const stop = new AbortController();
+
 	// One stream delivers all changes, so choosing an instance needs no request.
 	const following = (async () => {
-		for await (const { value } of client.changes.service("web", { passing: true, signal: ending.signal })) {
+		for await (const { value } of client.changes.service("web", { passing: true, signal: stop.signal })) {
 			instances = value.map(({ Service, Node }) => ({
 				host: Service.Address || Node.Address,
 				port: Service.Port,
@@ -30,9 +31,11 @@ async function* fromAgent() {
 			}));
 		}
 	})();
+
 	while (instances.length === 0) await pause(10);
-	for (let request = 0; request < requests; request++) yield chosen(instances);
-	ending.abort();
+	for (let request = 0; request < requests; request++) yield pickWeighted(instances);
+
+	stop.abort();
 	await following;
 	client.close();
 }
@@ -42,7 +45,7 @@ async function* fromDns(host) {
 	resolver.setServers([`${host}:8600`]);
 	for (let request = 0; request < requests; request++) {
 		const records = await resolver.resolveSrv("web.service.consul");
-		const { name, port } = chosen(records);
+		const { name, port } = pickWeighted(records);
 		const [address] = await resolver.resolve4(name);
 		yield { host: address, port };
 	}
@@ -50,7 +53,7 @@ async function* fromDns(host) {
 
 const counts = {};
 for await (const { host, port } of process.argv[2] === "srv" ? fromDns(process.argv[3]) : fromAgent()) {
-	const answer = (await (await fetch(`http://${host}:${port}/`)).text()).trim();
-	counts[answer] = (counts[answer] ?? 0) + 1;
+	const body = (await (await fetch(`http://${host}:${port}/`)).text()).trim();
+	counts[body] = (counts[body] ?? 0) + 1;
 }
 console.log(JSON.stringify(Object.fromEntries(Object.entries(counts).sort())));

@@ -3,9 +3,9 @@
 #
 #   . "$(dirname "$0")/../common/example.sh"
 #
-# HOST       address on which the example listens (default: 127.0.0.1). Use HOST=127.0.0.2 if an agent already runs on this machine;
-#            macOS needs `sudo ifconfig lo0 alias 127.0.0.2 up` first.
-# DISCO_DIST folder with the programs, if they are not on the PATH (default: dist).
+# HOST       address on which the example listens (default: 127.0.0.1). Use HOST=127.0.0.2 if an agent already runs
+#            on this machine; macOS needs `sudo ifconfig lo0 alias 127.0.0.2 up` first.
+# DISCO_DIST directory with the programs, if they are not on the PATH (default: dist).
 # shellcheck shell=sh
 HOST=${HOST:-127.0.0.1}
 export HOST
@@ -117,7 +117,7 @@ eventually() {
 			echo "gave up waiting for: $1" >&2
 			exit 1
 		fi
-		# A condition starts programs, which take processor time from what it waits for.
+		# A condition starts programs, which take CPU time from what it waits for.
 		if [ $tries -le 15 ]; then sleep 0.1; else sleep 0.3; fi
 	done
 }

@@ -1,6 +1,6 @@
-// Presents the demo: shows with real requests each part that `docker compose up demo` started, then follows the
-// changes. DEMO_ONCE=1 stops after the tour. The exit status is 0 if everything worked, and 1 with a line about the
-// missing part otherwise.
+// Walks through the demo: sends real requests to each part that `docker compose up demo` started, then follows changes.
+// DEMO_ONCE=1 stops after the tour. Exits with 0 if everything worked; otherwise it prints what is missing and exits
+// with 1.
 import { Resolver } from "node:dns/promises";
 import { readFileSync } from "node:fs";
 import { request } from "node:http";
@@ -13,14 +13,14 @@ const socketPath = /^unix:\/\/(.+)/.exec(agentAddress)?.[1];
 const agentUrl = `http://${socketPath === undefined ? agentAddress : "localhost"}`;
 const once = process.env.DEMO_ONCE === "1";
 const wantedInstances = 2;
-/** Maximum time until each part appears. */
-const patienceMs = 30_000;
+/** How long to wait for each part to appear. */
+const waitMsMax = 30_000;
 
 const bold = (text) => (process.stdout.isTTY ? `\x1b[1m${text}\x1b[0m` : text);
 const say = (text = "") => console.log(text);
 
 /** Sends an HTTP request and returns the body as text. */
-function exchange(url, { body, timeoutMs = 10_000, ...options } = {}) {
+function sendRequest(url, { body, timeoutMs = 10_000, ...options } = {}) {
 	return new Promise((resolve, reject) => {
 		const outgoing = request(url, { ...options, timeout: timeoutMs, agent: false }, (response) => {
 			const chunks = [];
@@ -30,7 +30,8 @@ function exchange(url, { body, timeoutMs = 10_000, ...options } = {}) {
 			);
 			response.on("error", reject);
 		});
-		outgoing.on("timeout", () => outgoing.destroy(new Error(`no answer from ${url} within ${timeoutMs} ms`)));
+
+		outgoing.on("timeout", () => outgoing.destroy(new Error(`no response from ${url} within ${timeoutMs} ms`)));
 		outgoing.on("error", reject);
 		outgoing.end(body);
 	});
@@ -39,7 +40,7 @@ function exchange(url, { body, timeoutMs = 10_000, ...options } = {}) {
 const tokenFile = process.env.CONSUL_HTTP_TOKEN_FILE;
 const token = tokenFile ? readFileSync(tokenFile, "utf8").trim() : (process.env.CONSUL_HTTP_TOKEN ?? "");
 const headers = token === "" ? {} : { "X-Consul-Token": token };
-const api = (path, options) => exchange(`${agentUrl}${path}`, { headers, socketPath, ...options });
+const api = (path, options) => sendRequest(`${agentUrl}${path}`, { headers, socketPath, ...options });
 
 /** Returns the address and port of a service's first instance in the catalog. */
 async function discover(service) {
@@ -54,13 +55,14 @@ async function discover(service) {
 async function viaProxy(path) {
 	const proxy =
 		process.env.HAPROXY_ADDR ?? (await discover("haproxy").then(({ address, port }) => `${address}:${port}`));
-	return exchange(`http://${proxy}${path}`, { headers: { host: "api.haproxy.service.consul" } });
+	return sendRequest(`http://${proxy}${path}`, { headers: { host: "api.haproxy.service.consul" } });
 }
 
-/** Repeats `attempt` until it returns something, for at most `patienceMs`. The error contains the last problem. */
+/** Retries `attempt` until it returns a value, for at most `waitMsMax`. The timeout error includes the last failure. */
 async function until(what, attempt) {
-	const endMs = Date.now() + patienceMs;
+	const endMs = Date.now() + waitMsMax;
 	let last;
+
 	for (;;) {
 		try {
 			const found = await attempt();
@@ -69,9 +71,10 @@ async function until(what, attempt) {
 		} catch (error) {
 			last = error;
 		}
+
 		if (Date.now() > endMs) {
 			throw new Error(
-				`${what}: not seen within ${patienceMs / 1000} s${last === undefined ? "" : ` (${last.message})`}`,
+				`${what}: not seen within ${waitMsMax / 1000} s${last === undefined ? "" : ` (${last.message})`}`,
 			);
 		}
 		await new Promise((resolve) => setTimeout(resolve, 200));
@@ -79,20 +82,20 @@ async function until(what, attempt) {
 }
 
 async function healthy(query = "") {
-	const answer = await api(`/v1/health/service/api?passing${query}`, { timeoutMs: 70_000 });
-	if (answer.status !== 200) throw new Error(`health answered ${answer.status}: ${answer.text.trim()}`);
-	return { index: Number(answer.headers["x-consul-index"]), instances: JSON.parse(answer.text) };
+	const result = await api(`/v1/health/service/api?passing${query}`, { timeoutMs: 70_000 });
+	if (result.status !== 200) throw new Error(`the health endpoint returned ${result.status}: ${result.text.trim()}`);
+	return { index: Number(result.headers["x-consul-index"]), instances: JSON.parse(result.text) };
 }
 
-const shown = ({ Service }) => `${Service.ID} at ${Service.Address}:${Service.Port}`;
+const formatInstance = ({ Service }) => `${Service.ID} at ${Service.Address}:${Service.Port}`;
 
 async function tour() {
 	say(bold("1. The registry: services that are registered and healthy"));
 	const { instances } = await until(`${wantedInstances} healthy instances of api`, async () => {
-		const answer = await healthy();
-		return answer.instances.length >= wantedInstances ? answer : undefined;
+		const result = await healthy();
+		return result.instances.length >= wantedInstances ? result : undefined;
 	});
-	for (const instance of instances) say(`   ${shown(instance)}`);
+	for (const instance of instances) say(`   ${formatInstance(instance)}`);
 	say("   disco-registrator registered them: SERVICE_5000_NAME=api, SERVICE_5000_CHECK_HTTP=/health\n");
 
 	say(bold("2. DNS: the same instances, for any program with a resolver"));
@@ -110,10 +113,10 @@ async function tour() {
 
 	say(bold("3. The load balancer: HAProxy with a configuration that disco-template renders"));
 	const seen = new Map();
-	await until("an answer from every instance through HAProxy", async () => {
-		const answer = await viaProxy("/hello");
-		if (answer.status !== 200) throw new Error(`HAProxy answered ${answer.status}: ${answer.text.trim()}`);
-		const { instance } = JSON.parse(answer.text);
+	await until("a response from every instance through HAProxy", async () => {
+		const result = await viaProxy("/hello");
+		if (result.status !== 200) throw new Error(`HAProxy returned ${result.status}: ${result.text.trim()}`);
+		const { instance } = JSON.parse(result.text);
 		seen.set(instance, (seen.get(instance) ?? 0) + 1);
 		return seen.size >= wantedInstances ? true : undefined;
 	});
@@ -133,7 +136,7 @@ async function tour() {
 	say(`   ${key} = ${value.text}   (disco-env -prefix service/api/prod CMD gives it to a program as greeting=hello)\n`);
 }
 
-function whatNext() {
+function printNextSteps() {
 	say(bold("Try it from another terminal"));
 	say("   curl http://api.localhost:8080/            # through HAProxy");
 	say("   dig @127.0.0.1 -p 8600 api.service.consul SRV");
@@ -148,16 +151,17 @@ async function follow() {
 	say(bold("Following api (to stop the demo and free its ports: Ctrl-C, then docker compose down):"));
 	let known = new Map();
 	let index = 0;
+
 	for (;;) {
 		try {
-			const answer = await healthy(index > 0 ? `&index=${index}&wait=60s` : "");
-			const now = new Map(answer.instances.map((instance) => [instance.Service.ID, shown(instance)]));
+			const result = await healthy(index > 0 ? `&index=${index}&wait=60s` : "");
+			const now = new Map(result.instances.map((instance) => [instance.Service.ID, formatInstance(instance)]));
 			for (const [id, text] of now) if (!known.has(id)) say(`   + ${text}`);
 			for (const [id, text] of known) if (!now.has(id)) say(`   - ${text}`);
 			known = now;
-			index = answer.index < index ? 0 : answer.index;
+			index = result.index < index ? 0 : result.index;
 		} catch (error) {
-			say(`   the agent does not answer (${error.message}); trying again`);
+			say(`   the agent is not responding (${error.message}); trying again`);
 			index = 0;
 			await new Promise((resolve) => setTimeout(resolve, 1000));
 		}
@@ -177,5 +181,5 @@ if (once) {
 	say("demo: everything was seen");
 	process.exit(0);
 }
-whatNext();
+printNextSteps();
 await follow();

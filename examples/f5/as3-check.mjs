@@ -1,13 +1,13 @@
 // node as3-check.mjs FILE...: checks whether the files are AS3 declarations, for the parts of AS3 that as3.json.ctmpl
 // uses. disco-template runs it before the new file replaces the old one. Names, types and limits come from F5's
 // published schema (AS3 3.56); the BIG-IP checks the rest.
-// Prints each fault with its place. Exit status: 0 no fault, 1 faults, 2 wrong arguments or no such file.
+// Prints each error with its path. Exit status: 0 valid, 1 invalid, 2 wrong arguments or no such file.
 import { readFileSync } from "node:fs";
 import { isIP } from "node:net";
 
-/** Each check is a function that takes a value and its place, and returns the faults. */
-const is = (test, wanted) => (value, place) =>
-	test(value) ? [] : [`${place}: ${JSON.stringify(value)} is not ${wanted}`];
+/** Each check is a function that takes a value and its path, and returns a list of errors. */
+const is = (test, wanted) => (value, path) =>
+	test(value) ? [] : [`${path}: ${JSON.stringify(value)} is not ${wanted}`];
 const constant = (wanted) => is((value) => value === wanted, JSON.stringify(wanted));
 const oneOf = (...words) => is((value) => words.includes(value), `one of ${words.join(", ")}`);
 const integer = (min, max) =>
@@ -21,29 +21,32 @@ const address = is(
 
 const listOf =
 	(check, { min = 0, unique = false } = {}) =>
-	(value, place) => {
-		if (!Array.isArray(value)) return [`${place}: ${JSON.stringify(value)} is not a list`];
-		const faults = value.flatMap((element, index) => check(element, `${place}/${index}`));
-		if (value.length < min) faults.push(`${place}: needs at least ${min}`);
+	(value, path) => {
+		if (!Array.isArray(value)) return [`${path}: ${JSON.stringify(value)} is not a list`];
+
+		const errors = value.flatMap((element, index) => check(element, `${path}/${index}`));
+		if (value.length < min) errors.push(`${path}: needs at least ${min}`);
 		if (unique && new Set(value.map((element) => JSON.stringify(element))).size < value.length)
-			faults.push(`${place}: holds something twice`);
-		return faults;
+			errors.push(`${path}: holds something twice`);
+		return errors;
 	};
 
-/** Checks an object with these properties. `others` checks all further ones, which are not allowed without it. */
+/** Checks an object with these properties. `others` checks any additional ones; without it, they are rejected. */
 const object =
 	(required, optional = {}, others = undefined) =>
-	(value, place) => {
-		if (typeof value !== "object" || value === null || Array.isArray(value)) return [`${place}: is not an object`];
+	(value, path) => {
+		if (typeof value !== "object" || value === null || Array.isArray(value)) return [`${path}: is not an object`];
+
 		const known = { ...required, ...optional };
-		const faults = Object.keys(required)
+		const errors = Object.keys(required)
 			.filter((name) => !(name in value))
-			.map((name) => `${place}/${name}: is missing`);
+			.map((name) => `${path}/${name}: is missing`);
+
 		for (const [name, member] of Object.entries(value)) {
 			const check = Object.hasOwn(known, name) ? known[name] : others?.(name);
-			faults.push(...(check === undefined ? [`${place}/${name}: is not expected`] : check(member, `${place}/${name}`)));
+			errors.push(...(check === undefined ? [`${path}/${name}: is not expected`] : check(member, `${path}/${name}`)));
 		}
-		return faults;
+		return errors;
 	};
 
 /** Checks members whose names the user chooses. A name that AS3 does not accept counts as unexpected. */
@@ -88,9 +91,7 @@ const classes = { Pool: pool };
 const application = object(
 	{ class: constant("Application") },
 	{ ...described, template: constant("generic") },
-	named(/^[A-Za-z]([0-9A-Za-z_.-]*[0-9A-Za-z_.])?$/, (value, place) =>
-		(classes[value?.class] ?? service)(value, place),
-	),
+	named(/^[A-Za-z]([0-9A-Za-z_.-]*[0-9A-Za-z_.])?$/, (value, path) => (classes[value?.class] ?? service)(value, path)),
 );
 const tenant = object(
 	{ class: constant("Tenant") },
@@ -119,15 +120,16 @@ function missingPools(value) {
 	);
 }
 
-function faultsOf(text) {
+function validate(text) {
 	let value;
 	try {
 		value = JSON.parse(text);
 	} catch (error) {
 		return [`not JSON: ${error.message}`];
 	}
-	const faults = declaration(value, "");
-	return faults.length > 0 ? faults : missingPools(value);
+
+	const errors = declaration(value, "");
+	return errors.length > 0 ? errors : missingPools(value);
 }
 
 const files = process.argv.slice(2);
@@ -135,10 +137,11 @@ if (files.length === 0) {
 	console.error("node as3-check.mjs FILE...");
 	process.exit(2);
 }
+
 for (const file of files) {
 	try {
-		for (const fault of faultsOf(readFileSync(file, "utf8"))) {
-			console.error(`as3-check: ${file}: ${fault}`);
+		for (const problem of validate(readFileSync(file, "utf8"))) {
+			console.error(`as3-check: ${file}: ${problem}`);
 			process.exitCode ??= 1;
 		}
 	} catch (error) {

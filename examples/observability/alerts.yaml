@@ -1,4 +1,5 @@
-# Alert rules for disco. Each has a section with the same name in docs/operate/alerts.md; replace that path by the address where you keep the page.
+# Alert rules for disco. Each has a section of the same name in docs/operate/alerts.md; replace that path with the URL
+# where you host the page.
 groups:
   - name: disco
     rules:
@@ -7,14 +8,14 @@ groups:
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.job }} at {{ $labels.instance }} does not answer'
+          summary: '{{ $labels.job }} at {{ $labels.instance }} is not responding'
           runbook_url: docs/operate/alerts.md#discotargetdown
       - alert: DiscoNoLeader
         expr: 'consul_problems{code="no-leader"} > 0'
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: 'the server {{ $labels.instance }} knows no leader, so nothing can be written'
+          summary: 'the server {{ $labels.instance }} has no leader, so nothing can be written'
           runbook_url: docs/operate/alerts.md#disconoleader
       - alert: DiscoServerUnhealthy
         expr: 'max(consul_problems{code=~"server-unhealthy|server-failed"}) > 0'
@@ -56,14 +57,14 @@ groups:
         for: 0m
         labels: { severity: critical }
         annotations:
-          summary: 'the state has reached its quota, so writes that grow it are refused'
+          summary: 'the state has reached its quota, so writes that grow it are rejected'
           runbook_url: docs/operate/alerts.md#discostatefull
       - alert: DiscoNoReserve
         expr: 'max(consul_problems{code="no-spare-server"}) > 0'
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: 'the next server that fails stops all writes'
+          summary: 'one more server failure will stop all writes'
           runbook_url: docs/operate/alerts.md#disconoreserve
       - alert: DiscoBackupOld
         expr: 'max(consul_problems{code="backup-old"}) > 0'
@@ -98,7 +99,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: 'the main thread of {{ $labels.instance }} is blocked again and again'
+          summary: 'the main thread of {{ $labels.instance }} is repeatedly blocked'
           runbook_url: docs/operate/alerts.md#discomainthreadblocked
       - alert: DiscoWritesSlow
         expr: 'max(consul_raft_commitTime{quantile="0.5"}) > 250'
@@ -126,7 +127,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: 'disco-template at {{ $labels.instance }} lacks data'
+          summary: 'disco-template at {{ $labels.instance }} is missing data'
           runbook_url: docs/operate/alerts.md#discotemplatenotready
       - alert: DiscoTemplateFailed
         expr: 'increase(disco_template_refused_total[10m]) + increase(disco_template_rolled_back_total[10m]) + increase(disco_template_failed_total[10m]) > 0'
@@ -147,28 +148,28 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: 'the command of disco-env at {{ $labels.instance }} does not run'
+          summary: 'the command of disco-env at {{ $labels.instance }} is not running'
           runbook_url: docs/operate/alerts.md#discocommanddown
       - alert: DiscoChangesSlow
         expr: 'histogram_quantile(0.9, sum by (le) (rate(disco_propagation_seconds_bucket{step="total"}[15m]))) > 10'
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: 'changes need more than 10 s until all programs have them'
+          summary: 'changes take more than 10 s to reach all programs'
           runbook_url: docs/operate/alerts.md#discochangesslow
       - alert: DiscoServiceProtected
         expr: 'max(consul_state_protected_services) > 0'
         for: 0m
         labels: { severity: critical }
         annotations:
-          summary: 'most instances of {{ $value }} services failed within a minute; answers keep the last healthy ones'
+          summary: 'most instances of {{ $value }} services failed within a minute; responses keep the last healthy ones'
           runbook_url: docs/operate/alerts.md#discoserviceprotected
       - alert: DiscoRouteDown
         expr: 'sum(consul_problems{code=~"route-down|route-refused"}) > 0'
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $value }} routes are down; disco routes names them'
+          summary: '{{ $value }} routes are down; disco routes lists them'
           runbook_url: docs/operate/alerts.md#discoroutedown
       - alert: DiscoRouteErrors
         expr: 'sum by (route) (rate(disco_route_errors_total[5m])) / sum by (route) (rate(disco_route_requests_total[5m])) > 0.05 and sum by (route) (increase(disco_route_errors_total[5m])) >= 5'
@@ -189,21 +190,21 @@ groups:
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: 'the {{ $labels.program }} of disco-edge at {{ $labels.instance }} does not answer'
+          summary: 'the {{ $labels.program }} of disco-edge at {{ $labels.instance }} is not responding'
           runbook_url: docs/operate/alerts.md#discoedgeprogramdown
       - alert: DiscoBalancerDown
         expr: 'max by (code) (consul_problems{code=~"balancer-missing|balancer-down|balancer-not-ready|port-in-use"}) > 0'
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: 'a balancer does not work ({{ $labels.code }})'
+          summary: 'a balancer is not working ({{ $labels.code }})'
           runbook_url: docs/operate/alerts.md#discobalancerdown
       - alert: DiscoServiceDown
         expr: 'max(consul_problems{code="service-down"}) > 0'
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $value }} services have no healthy instance; disco status names them'
+          summary: '{{ $value }} services have no healthy instance; disco status lists them'
           runbook_url: docs/operate/alerts.md#discoservicedown
       - alert: DiscoProblem
         expr: 'max by (code) (consul_problems{code!~"no-leader|server-unhealthy|server-failed|server-lost|server-stopped|etcd-no-space|etcd-unreachable|etcd-refused|disk-full|state-large|state-full|no-spare-server|backup-old|backup-failed|member-failed|route-down|route-refused|balancer-missing|balancer-down|balancer-not-ready|port-in-use|service-down|maintenance|service-maintenance|service-critical|service-warning"}) > 0'
@@ -217,5 +218,5 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: 'no server reports a verdict, so most alerts cannot fire'
+          summary: 'no server reports a status, so most alerts cannot fire'
           runbook_url: docs/operate/alerts.md#discoverdictmissing

@@ -8,7 +8,8 @@
 #   CONSUL_HTTP_ADDR (127.0.0.1:8500), CONSUL_HTTP_TOKEN   the registry
 #   CATALOG_NAME (SERVICE)                                 the service's name in the registry
 #   GRACE (30)                                             seconds in which an old container must finish its requests
-#   PATIENCE (60)                                          seconds in which a new container must become healthy, and an old one leave the registry
+#   PATIENCE (60)                                          seconds in which a new container must become healthy, and an
+#                                                          old one leave the registry
 # Exit status: 0 all containers were replaced; 1 one failed, and the remaining ones were not touched; 2 wrong arguments.
 set -eu
 

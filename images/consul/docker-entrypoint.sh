@@ -2,7 +2,7 @@
 # Accepts the commands of Consul's official image. agent/config/image.ts has its other conventions.
 case ${1:-} in
 agent) export DISCO_IMAGE_COMMAND=agent ;;
-# These commands of disco are also programs of the system.
+# These disco commands have the same names as system programs.
 "" | -* | info | join | login | watch) ;;
 # Another program, such as `consul` or `sh`, runs instead of disco.
 *) if which "$1" >/dev/null 2>&1; then exec "$@"; fi ;;

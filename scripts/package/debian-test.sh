@@ -14,7 +14,7 @@ check "no Node on this machine" bash -c '! command -v node'
 check "the released version is installed" install ./old.deb
 check "the agent runs under systemd" systemctl is-active disco
 check "it is ready when systemd says so" disco kv put kept yes
-check "its user has no other rights" is "$(ps -o user= -p "$(main_process)")" disco
+check "it runs as the disco user" is "$(ps -o user= -p "$(main_process)")" disco
 check "only the agent reads its state" is "$(stat -c %U:%a /var/lib/disco)" disco:700
 check "configuration is not readable by everybody" is "$(stat -c %U:%G:%a /etc/disco/agent.d)" root:disco:750
 check "the other programs start" bash -c 'disco-template --version && disco-env --version && disco-registrator --version'
@@ -36,7 +36,7 @@ check "the unit starts a secure cluster" systemctl restart disco
 check "the commands of its user need no settings" su disco -s /bin/sh -c 'disco kv put kept safely'
 check "other users need a token" bash -c '! disco kv get kept'
 check "the secure cluster serves the web UI" has_ui
-# This Debian has no Docker, so a folder describes the service.
+# This Debian has no Docker, so a directory describes the service.
 groupadd --system docker
 mkdir /srv/services
 echo '{"network_mode": "host", "expose": [5000]}' >/srv/services/api.json

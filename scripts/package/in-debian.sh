@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # Runs a script in a clean Debian with its own systemd and without a network: in-debian.sh ROOT SCRIPT
 #
-# ROOT is a folder that debootstrap created with the package systemd. It does not change, because the script uses an
-# overlay in memory. All processes that the script starts end with it. The exit code is that of the script. Needs root.
+# ROOT is a directory that debootstrap created with the systemd package. It is not modified, because the script runs on
+# an in-memory overlay. All processes that the script starts are killed when it exits, and its exit code is passed on.
+# Needs root.
 set -euo pipefail
 if [ "${1:-}" != --inside ]; then
 	status=$(mktemp)
@@ -39,7 +40,7 @@ mount --bind "$(dirname "$script")" run/test
 	code=0
 	chroot . env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin bash "/run/test/$(basename "$script")" || code=$?
 	echo "$code" >"$status"
-	# systemd is process 1 of the namespace, so everything ends with it.
+	# systemd is process 1 of the namespace, so everything exits with it.
 	chroot . systemctl --force --force poweroff >/dev/null 2>&1 || true
 ) &
 exec chroot . env -i container=disco-test PATH=/usr/sbin:/usr/bin:/sbin:/bin /lib/systemd/systemd --system --log-target=null </dev/null >/dev/null 2>&1

@@ -1,6 +1,6 @@
-// Makes packages for Linux that need no Node: `npm run package [-- x64|arm64 ...]` writes
-// packages/disco_VERSION_ARCH.deb and packages/disco-VERSION-linux-ARCH.tar.gz, and prints their sizes. Node's program
-// comes from the npm registry. `.deb` files need Debian's dpkg-deb; without it, only the archives are made.
+// Builds Linux packages that include Node: `npm run package [-- x64|arm64 ...]` writes packages/disco_VERSION_ARCH.deb
+// and packages/disco-VERSION-linux-ARCH.tar.gz, and prints their sizes. The Node binary comes from the npm registry.
+// `.deb` files need Debian's dpkg-deb; without it, only the archives are built.
 import { execFileSync, spawnSync } from "node:child_process";
 import {
 	chmodSync,
@@ -61,7 +61,7 @@ function report(file) {
 	console.log(`${(statSync(file).size / 1e6).toFixed(1)} MB  ${file}`);
 }
 
-/** Stores compiled functions that fit this Node, which only a machine of the same architecture can do. */
+/** Regenerates the code cache for the bundled Node, which is possible only on the same architecture. */
 function storeCompiled(library, architecture) {
 	const files = readdirSync(join(library, "dist")).filter((file) => file.endsWith(".compiled"));
 	for (const file of files) rmSync(join(library, "dist", file));
@@ -92,23 +92,22 @@ function fillLibrary(library, runtime, architecture) {
 	writeFileSync(join(library, "package.json"), `${JSON.stringify({ name: "disco", version, type: "module" })}\n`);
 }
 
-/** A launcher that finds Node next to the programs, wherever the folder is. */
-function writeLaunchers(folder, library) {
-	mkdirSync(folder, { recursive: true });
+/** Writes a launcher for each program, which runs it with the Node in `library`. */
+function writeLaunchers(dir, library) {
+	mkdirSync(dir, { recursive: true });
 	for (const program of programs) {
 		const text = `#!/bin/sh\nexec ${library}/node ${library}/dist/${program}.js "$@"\n`;
-		writeFileSync(join(folder, program), text, { mode: 0o755 });
+		writeFileSync(join(dir, program), text, { mode: 0o755 });
 	}
 }
 
 /**
- * Writes the completion scripts below `share`. Debian's zsh looks in another folder for those of packages than for
- * local ones.
+ * Writes the completion scripts under `share`. Debian's zsh uses different directories for packaged and local ones.
  */
-function writeCompletions(share, zshFolder) {
+function writeCompletions(share, zshDir) {
 	const files = {
 		bash: "bash-completion/completions/disco",
-		zsh: `zsh/${zshFolder}/_disco`,
+		zsh: `zsh/${zshDir}/_disco`,
 		fish: "fish/vendor_completions.d/disco.fish",
 	};
 	for (const [shell, file] of Object.entries(files)) {
@@ -122,54 +121,56 @@ function writeCompletions(share, zshFolder) {
 
 function makeArchive(architecture, runtime) {
 	const name = `disco-${version}-linux-${architecture}`;
-	const folder = join(work, name);
-	fillLibrary(join(folder, "lib/disco"), runtime, architecture);
-	writeLaunchers(join(folder, "bin"), '"$(dirname "$(readlink -f "$0")")"/../lib/disco');
-	writeCompletions(join(folder, "share"), "site-functions");
+	const dir = join(work, name);
+	fillLibrary(join(dir, "lib/disco"), runtime, architecture);
+	writeLaunchers(join(dir, "bin"), '"$(dirname "$(readlink -f "$0")")"/../lib/disco');
+	writeCompletions(join(dir, "share"), "site-functions");
+
 	for (const file of ["README.md", "CHANGELOG.md", "LICENSE", "docs"])
-		cpSync(join(root, file), join(folder, file), { recursive: true });
-	cpSync(join(here, "files/install.sh"), join(folder, "install.sh"));
-	chmodSync(join(folder, "install.sh"), 0o755);
+		cpSync(join(root, file), join(dir, file), { recursive: true });
+	cpSync(join(here, "files/install.sh"), join(dir, "install.sh"));
+	chmodSync(join(dir, "install.sh"), 0o755);
+
 	const file = join(output, `${name}.tar.gz`);
 	execFileSync("tar", ["--owner=0", "--group=0", "-C", work, "-czf", file, name]);
 	return file;
 }
 
 function makeDeb(architecture, runtime) {
-	const folder = join(work, `deb-${architecture}`);
+	const dir = join(work, `deb-${architecture}`);
 	const put = (from, to, mode = 0o644) => {
-		mkdirSync(dirname(join(folder, to)), { recursive: true });
-		cpSync(join(here, "files", from), join(folder, to));
-		chmodSync(join(folder, to), mode);
+		mkdirSync(dirname(join(dir, to)), { recursive: true });
+		cpSync(join(here, "files", from), join(dir, to));
+		chmodSync(join(dir, to), mode);
 	};
 
-	fillLibrary(join(folder, "usr/lib/disco"), runtime, architecture);
-	writeLaunchers(join(folder, "usr/bin"), "/usr/lib/disco");
-	writeCompletions(join(folder, "usr/share"), "vendor-completions");
+	fillLibrary(join(dir, "usr/lib/disco"), runtime, architecture);
+	writeLaunchers(join(dir, "usr/bin"), "/usr/lib/disco");
+	writeCompletions(join(dir, "usr/share"), "vendor-completions");
 	for (const unit of ["disco", "disco-registrator", "disco-template"])
 		put(`${unit}.service`, `lib/systemd/system/${unit}.service`);
 	put("agent.hcl", "etc/disco/agent.d/agent.hcl");
 
-	// Files of their own, because dpkg stops an upgrade with a question if both the user and the package have changed
-	// agent.hcl.
+	// These are separate files, because dpkg interrupts an upgrade with a prompt if both the user and the package have
+	// changed agent.hcl.
 	const addedSettings = ["00-backup.hcl", "00-ui.hcl"];
 	for (const name of addedSettings) put(name, `etc/disco/agent.d/${name}`);
-	mkdirSync(join(folder, "etc/disco/template.d"));
+	mkdirSync(join(dir, "etc/disco/template.d"));
 	put("default", "etc/default/disco", 0o600);
 
-	const documents = join(folder, "usr/share/doc/disco");
+	const documents = join(dir, "usr/share/doc/disco");
 	mkdirSync(documents, { recursive: true });
 	for (const file of ["README.md", "CHANGELOG.md", "docs"])
 		cpSync(join(root, file), join(documents, file), { recursive: true });
 
-	// The files in /etc name these former pages. They must not change, because dpkg would then stop the upgrade to ask
-	// about edited ones.
-	for (const [former, page] of Object.entries({
+	// The files in /etc refer to these old page names. Those files must not change, because dpkg would then interrupt the
+	// upgrade to ask about edited ones.
+	for (const [oldName, page] of Object.entries({
 		cluster: "cluster",
 		"secure-a-cluster": "secure-a-cluster",
 		operations: "backup",
 	}))
-		symlinkSync(`operate/${page}.md`, join(documents, `docs/${former}.md`));
+		symlinkSync(`operate/${page}.md`, join(documents, `docs/${oldName}.md`));
 
 	writeFileSync(
 		join(documents, "copyright"),
@@ -181,19 +182,19 @@ function makeDeb(architecture, runtime) {
 		...[...addedSettings, "agent.hcl"].map((name) => `/etc/disco/agent.d/${name}`),
 		"/etc/default/disco",
 	];
-	writeFileSync(join(folder, "DEBIAN/conffiles"), `${settings.join("\n")}\n`);
-	writeFileSync(join(folder, "DEBIAN/control"), control(architecture, folder));
+	writeFileSync(join(dir, "DEBIAN/conffiles"), `${settings.join("\n")}\n`);
+	writeFileSync(join(dir, "DEBIAN/control"), control(architecture, dir));
 
 	const file = join(output, `disco_${version}_${architectures[architecture]}.deb`);
-	execFileSync("dpkg-deb", ["--root-owner-group", isQuick ? "-Znone" : "-Zxz", "--build", folder, file], {
+	execFileSync("dpkg-deb", ["--root-owner-group", isQuick ? "-Znone" : "-Zxz", "--build", dir, file], {
 		stdio: ["ignore", "ignore", "inherit"],
 	});
 
 	return file;
 }
 
-function control(architecture, folder) {
-	const size = execFileSync("du", ["-sk", folder], { encoding: "utf8" }).split("\t")[0];
+function control(architecture, dir) {
+	const size = execFileSync("du", ["-sk", dir], { encoding: "utf8" }).split("\t")[0];
 	const fields = {
 		Package: "disco",
 		Version: version,

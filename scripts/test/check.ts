@@ -1,4 +1,4 @@
-// Checks the rules for test files that no linter knows. scripts/lint.sh runs it.
+// Checks the rules for test files that no linter covers. scripts/lint.sh runs it.
 import { readFileSync } from "node:fs";
 import { listingProblems, projectFiles, readSuites, testFiles } from "./suites.ts";
 
@@ -7,7 +7,7 @@ const fixedAddress = /\b127\.(?!0\.0\.[01]\b)(\d+|\$\{.+?\})\.[\d$]/;
 
 const mayHaveAddresses = new Set([
 	"test/support/addresses.ts",
-	// The recorded data folders contain the addresses of their servers.
+	// The recorded data directories contain the addresses of their servers.
 	"test/cluster/former-data.ts",
 ]);
 

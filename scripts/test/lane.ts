@@ -12,7 +12,7 @@ export interface LanePlan {
 	readonly files: readonly string[];
 	/** The number of workers in the lanes before this one, so that each worker of a stage has its own addresses. */
 	readonly workersBefore: number;
-	/** The folder for the lane's log and results. */
+	/** The directory for the lane's log and results. */
 	readonly logs: string;
 }
 
@@ -34,6 +34,7 @@ export async function runLane(plan: LanePlan): Promise<LaneRun> {
 		DISCO_TEST_WORKERS: String(lane.workers),
 		DISCO_TEST_WORKERS_FROM: String(workersBefore),
 	};
+
 	const exitCode = await (lane.engine === undefined
 		? run(vitest, log, environment)
 		: runInEngine(lane.engine, vitest, log, environment));

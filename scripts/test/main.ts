@@ -40,7 +40,7 @@ const existing = testFiles();
 const verdicts: Verdict[] = [];
 const results: FileResult[] = [];
 
-const chosenFiles = (lane: Lane) =>
+const selectedFiles = (lane: Lane) =>
 	[...filesOf(lane, listing, existing)].filter(
 		([path]) => parts.length === 0 || parts.some((each) => path.includes(each)),
 	);
@@ -49,9 +49,9 @@ const cpuMs = () => cpus().reduce((sum, { times }) => sum + times.user + times.n
 
 /** Returns a function that describes the time since this call. */
 function stopwatch(): () => string {
-	const [beganMs, usedMs] = [performance.now(), cpuMs()];
+	const [startMs, usedMs] = [performance.now(), cpuMs()];
 	const seconds = (ms: number) => Math.round(ms / 1000);
-	return () => `${seconds(performance.now() - beganMs)} s, ${seconds(cpuMs() - usedMs)} CPU seconds on this machine`;
+	return () => `${seconds(performance.now() - startMs)} s, ${seconds(cpuMs() - usedMs)} CPU seconds on this machine`;
 }
 
 function report(what: string, verdict: Verdict, time: string, output: () => string): void {
@@ -67,9 +67,9 @@ function isAvailable(need: string): boolean {
 	return isAbsolute(path) ? existsSync(path) : findProgram(need) !== undefined;
 }
 
-/** Reports what the chosen files need and this machine lacks. Returns whether the tests can run. */
+/** Reports any prerequisites of the selected files that are missing on this machine. Returns whether tests can run. */
 function checkNeeds(lanes: readonly Lane[]): boolean {
-	const ofEngine = [
+	const engineNeeds = [
 		"root",
 		dockerVersion === "old" ? "dockerd" : `dockerd-${dockerVersion}`,
 		"docker",
@@ -81,7 +81,7 @@ function checkNeeds(lanes: readonly Lane[]): boolean {
 		"nsenter",
 	];
 	const needs = lanes.flatMap((lane) =>
-		chosenFiles(lane).flatMap(([, ofFile]) => [...ofFile, ...(lane.engine === undefined ? [] : ofEngine)]),
+		selectedFiles(lane).flatMap(([, fileNeeds]) => [...fileNeeds, ...(lane.engine === undefined ? [] : engineNeeds)]),
 	);
 	const failures = [...new Set(needs)]
 		.filter((need) => !isAvailable(need))
@@ -117,7 +117,7 @@ async function runStage(lanes: readonly Lane[]): Promise<void> {
 	const plans = lanes.map(
 		(lane, at): LanePlan => ({
 			lane,
-			files: chosenFiles(lane).map(([path]) => path),
+			files: selectedFiles(lane).map(([path]) => path),
 			workersBefore: lanes.slice(0, at).reduce((sum, { workers }) => sum + workers, 0),
 			logs,
 		}),
@@ -132,7 +132,7 @@ async function runStage(lanes: readonly Lane[]): Promise<void> {
 			report(plan.lane.name, judge(outcome, maySkip), time(), () => failuresIn(logOf(plan)));
 		});
 
-	// Let all lanes end, also if one cannot start, so that each stops its Docker engine.
+	// Wait for all lanes, even if one fails to start, so that each stops its Docker engine.
 	for (const each of await Promise.allSettled(runs))
 		if (each.status === "rejected") verdicts.push({ passed: 0, failures: [String(each.reason)], skipped: [] });
 }
@@ -149,9 +149,11 @@ function summarize(time: string): void {
 	const slowest = results.toSorted((one, other) => other.seconds - one.seconds).slice(0, 10);
 	if (slowest.length > 0) console.log("\nSlowest files:");
 	for (const { file, seconds } of slowest) console.log(`${seconds.toFixed(0).padStart(5)} s  ${file}`);
+
 	console.log("");
 	for (const test of skipped) console.log(`skip  ${test}`);
 	for (const failure of failures.slice(0, 100)) console.log(`FAIL  ${failure}`);
+
 	console.log(`${time}; the logs are in ${logs}\n\nNot run:`);
 	for (const other of Object.values(listing.suites))
 		if (other !== suite) console.log(`  ${other.command.padEnd(25)} ${other.covers}`);
@@ -164,7 +166,7 @@ if (checkNeeds(suite.stages.flat())) {
 	// .ci/run sets this variable after `npm test` has built dist/.
 	const isBuilt =
 		process.env["DISCO_BUILT"] === "1" || (await runStep("build", [process.execPath, "scripts/build.mjs"]));
-	// Lint runs next to the first stage. The later stages have time limits, so they run without it.
+	// Lint runs in parallel with the first stage. The later stages have time limits, so they run without it.
 	const hasLint = name === "check" && parts.length === 0 && !isInterrupted;
 	const lint = hasLint ? runStep("lint", ["bash", "scripts/lint.sh"]) : undefined;
 	for (const lanes of isBuilt ? suite.stages : []) if (!isInterrupted) await Promise.all([runStage(lanes), lint]);

@@ -1,10 +1,10 @@
-// Runs the commands of a suite. Each leads a process group, so that the processes that it leaves behind end with it.
+// Runs the commands of a suite. Each gets its own process group, so that leftover processes are killed with it.
 import { spawn } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 
 const groups = new Set<number>();
 
-function endGroup(pid: number): void {
+function killGroup(pid: number): void {
 	groups.delete(pid);
 	try {
 		process.kill(-pid, "SIGKILL");
@@ -13,9 +13,9 @@ function endGroup(pid: number): void {
 	}
 }
 
-/** Ends all commands that are running. */
+/** Kills all running commands. */
 export function endAll(): void {
-	for (const pid of groups) endGroup(pid);
+	for (const pid of groups) killGroup(pid);
 }
 
 /** Runs a command with its output in a log file, and resolves with its exit code. */
@@ -38,7 +38,7 @@ export function run(
 	return new Promise((resolve, reject) => {
 		child.once("error", reject);
 		child.once("exit", (code) => {
-			if (pid !== undefined) endGroup(pid);
+			if (pid !== undefined) killGroup(pid);
 			resolve(code ?? 1);
 		});
 	});

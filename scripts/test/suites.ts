@@ -33,7 +33,7 @@ export function readSuites(): Suites {
 
 const generated = new Set(["node_modules", "dist", "coverage"]);
 
-/** Returns all files of the project. Does not ask git, so that it also works in an archive. */
+/** Returns all files of the project. Does not use git, so that it also works in an unpacked archive. */
 export function projectFiles(dir = ""): readonly string[] {
 	return readdirSync(dir || ".", { withFileTypes: true })
 		.filter(({ name }) => !name.startsWith(".") && !generated.has(name))
@@ -45,7 +45,7 @@ export const testFiles = () => projectFiles().filter((path) => /\.(test|spec|sim
 const lanesOf = ({ suites }: Suites) => Object.values(suites).flatMap(({ stages }) => stages.flat());
 const entriesOf = (suites: Suites) => lanesOf(suites).flatMap(({ files }) => Object.keys(files));
 
-/** Returns the files of an entry. In `agent/*.test.ts`, the star also stands for folders. */
+/** Returns the files of an entry. In `agent/*.test.ts`, the star also matches subdirectories. */
 function filesOfEntry(entry: string, suites: Suites, existing: readonly string[]): readonly string[] {
 	const [start = "", end] = entry.split("*");
 	if (end === undefined) return existing.filter((path) => path === entry);

@@ -68,7 +68,7 @@ export async function soak(options: SoakOptions): Promise<SoakResult> {
 		violations.push(...growth.tooFast);
 		measuredCount = growth.measuredCount;
 		for (const program of [...world.agents.map((agent) => agent.program), ...loads.programs])
-			say(`${program.name}: ${Math.round((program.previousCpuMs + program.cpuMs()) / 1000)} s of processor time`);
+			say(`${program.name}: ${Math.round((program.previousCpuMs + program.cpuMs()) / 1000)} s of CPU time`);
 	} catch (error) {
 		violations.push(
 			`${errorMessage(error)}${error instanceof Error && error.cause !== undefined ? `: ${errorMessage(error.cause)}` : ""}`,

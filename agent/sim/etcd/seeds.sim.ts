@@ -32,7 +32,7 @@ it("servers with their log in etcd lose nothing, apply nothing twice and agree",
 
 	const { user, system } = process.cpuUsage(begin);
 	process.stdout.write(
-		`${seeds.length} clusters on etcd: ${JSON.stringify(sums)}, ${Math.round((user + system) / 1e6)} s of processor time\n`,
+		`${seeds.length} clusters on etcd: ${JSON.stringify(sums)}, ${Math.round((user + system) / 1e6)} s of CPU time\n`,
 	);
 
 	// Check that enough happened: a simulation without events would find no bugs.

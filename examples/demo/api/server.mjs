@@ -1,10 +1,10 @@
-// The demo's service. It answers with the name of its container; /health is its health check, and /slow?seconds=6
-// answers slowly.
+// The demo's service. It responds with the name of its container; /health is its health check, and /slow?seconds=6
+// streams a slow response.
 //
-// After SIGTERM (`docker stop`) it drains: it continues to answer until no request came for DRAIN_QUIET_MS, at most for
-// DRAIN_MAX_MS. Then it closes its port, finishes the open requests and exits. In this time the registrator puts it
-// into maintenance, and the load balancer stops sending requests. DRAIN_MAX_MS must be shorter than Docker's patience
-// (`docker stop -t`, 10 s).
+// After SIGTERM (`docker stop`) it drains: it keeps serving until no request has arrived for DRAIN_QUIET_MS, but no
+// longer than DRAIN_MAX_MS. Then it closes its port, finishes the open requests and exits. Meanwhile the registrator
+// puts it into maintenance, and the load balancer stops sending requests. DRAIN_MAX_MS must be shorter than Docker's
+// stop timeout (`docker stop -t`, 10 s).
 import { createServer } from "node:http";
 import { hostname } from "node:os";
 
@@ -16,7 +16,7 @@ const drainQuietMs = Number(process.env.DRAIN_QUIET_MS ?? 1500);
 const drainMaxMs = Number(process.env.DRAIN_MAX_MS ?? 8000);
 
 let running = 0;
-let lastAskedMs = 0;
+let lastRequestMs = 0;
 /** When SIGTERM arrived. */
 let drainingSinceMs;
 
@@ -28,15 +28,18 @@ const server = createServer((request, response) => {
 		response.writeHead(200, { "content-type": "text/plain" }).end("ok\n");
 		return;
 	}
+
 	running++;
-	lastAskedMs = nowMs();
+	lastRequestMs = nowMs();
 	response.on("close", () => running--);
-	// Clients with a kept connection must open the next one to another server.
+	// Make keep-alive clients reconnect, so that they move to another server.
 	if (drainingSinceMs !== undefined) response.setHeader("connection", "close");
+
 	if (pathname === "/slow") {
 		sendSlowly(response, Number(searchParams.get("seconds") ?? 6));
 		return;
 	}
+
 	const draining = drainingSinceMs === undefined ? {} : { drainingMs: Math.round(nowMs() - drainingSinceMs) };
 	response.writeHead(200, { "content-type": "application/json" });
 	response.end(`${JSON.stringify({ service: "api", instance: hostname(), path: pathname, ...draining })}\n`);
@@ -47,6 +50,7 @@ server.listen(port, () => console.log(`api ${hostname()} listens on ${port}`));
 function sendSlowly(response, seconds) {
 	const lines = Math.min(Math.max(Math.round(seconds * 10), 1), 6000);
 	response.writeHead(200, { "content-type": "text/plain" });
+
 	let line = 0;
 	const timer = setInterval(() => {
 		line++;
@@ -62,10 +66,12 @@ function drain() {
 	if (drainingSinceMs !== undefined) return;
 	drainingSinceMs = nowMs();
 	console.log(`api ${hostname()} drains`);
+
 	const timer = setInterval(() => {
-		const quiet = running === 0 && nowMs() - Math.max(lastAskedMs, drainingSinceMs) >= drainQuietMs;
+		const quiet = running === 0 && nowMs() - Math.max(lastRequestMs, drainingSinceMs) >= drainQuietMs;
 		if (!quiet && nowMs() - drainingSinceMs < drainMaxMs) return;
 		clearInterval(timer);
+
 		console.log(
 			`api ${hostname()} closes its port after ${Math.round(nowMs() - drainingSinceMs)} ms; open requests: ${running}`,
 		);

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Installs this folder below PREFIX (default /usr/local): sudo ./install.sh [PREFIX]
+# Installs this directory under PREFIX (default /usr/local): sudo ./install.sh [PREFIX]
 # `install.sh` may run again to upgrade. To remove: rm -r PREFIX/lib/disco PREFIX/bin/disco PREFIX/bin/disco-*
 # and the completion scripts, which are named disco, _disco and disco.fish, below PREFIX/share.
 set -eu

@@ -1,15 +1,17 @@
--- Asks a login service whether a request may pass (ROUTE_FORWARD_AUTH). An answer with a status from 200 to 299 lets it pass, and the
--- client gets any other answer. If this action fails, txn.authenticated stays unset, and the template refuses the request.
+-- Asks an auth service whether a request may pass (ROUTE_FORWARD_AUTH). A 2xx response lets it through; any other
+-- response goes to the client. If this action fails, txn.authenticated stays unset, and the template rejects the
+-- request.
 
 local timeout_seconds = 20
 -- A larger body may not fit into HAProxy's buffer, so the service login_answer sends it in pieces.
 local reply_bytes_max = 8192
--- Before HAProxy 3.2, a socket can stall when its buffer is full. Larger answers are then requested again with HAProxy's HTTP client.
+-- Before HAProxy 3.2, a socket can stall when its buffer is full. Larger responses are then requested again with
+-- HAProxy's HTTP client.
 local major, minor = core.get_info().Version:match("(%d+)%.(%d+)")
 local is_old = tonumber(major) * 100 + tonumber(minor) < 302
 local body_bytes_max = is_old and 512 * 1024 or 8 * 1024 * 1024
 local socket_bytes_max = is_old and 64 * 1024 or body_bytes_max
--- The cookies must fit into the room that tune.maxrewrite keeps in the application's answer.
+-- The cookies must fit into the space that tune.maxrewrite reserves in the application's response.
 local cookie_bytes_max = 24 * 1024
 
 local hop_headers = {
@@ -17,7 +19,7 @@ local hop_headers = {
 	["transfer-encoding"] = true, ["upgrade"] = true,
 }
 
--- Some applications read every sign in a header's name as "-".
+-- Some applications treat any punctuation in a header name as "-".
 local function plain(name)
 	return (name:gsub("%W", "-"))
 end
@@ -27,7 +29,7 @@ local function is_identity(name)
 	return name:find("^remote%-") or name:find("^x%-auth%-request%-") or name:find("^x%-authentik%-") or name == "x-forwarded-user"
 end
 
--- The service decides by these headers, so they come neither from the client nor from a proxy.
+-- The service bases its decision on these headers, so they must not come from the client or a proxy.
 local function is_ours(name)
 	return name == "host" or name == "forwarded" or name == "accept-encoding" or name == "x-disco-backend"
 		or name:find("^x%-forwarded%-") or name:find("^x%-original%-")
@@ -53,13 +55,15 @@ local function without(prefixes, uri)
 	return uri
 end
 
--- Returns the headers for the service as lists by name, and removes from the client's request what only the service may set.
-local function question(txn, backend, named)
+-- Returns the headers to send to the service, as lists by name. Also strips the headers that only the service may set
+-- from the client's request.
+local function request_headers(txn, backend, named)
 	local method, uri = txn.sf:method(), txn.sf:pathq()
 	local host = txn:get_var("txn.host") .. (txn.sf:req_fhdr("host"):match("^[^:]*(:%d+)$") or "")
 	local claimed = txn.sf:req_hdr("x-forwarded-proto", -1):lower()
 	local scheme = (claimed == "https" or claimed == "wss") and "https" or "http"
 	local url = scheme .. "://" .. host .. uri
+
 	local headers = {
 		["host"] = { host },
 		["x-disco-backend"] = { backend },
@@ -73,6 +77,7 @@ local function question(txn, backend, named)
 		-- oauth2-proxy returns to this address after the login.
 		["x-auth-request-redirect"] = { url },
 	}
+
 	local sends = txn:get_var("txn.login_sends")
 	for name, values in pairs(txn.http:req_get_headers()) do
 		local spelling = plain(name)
@@ -84,10 +89,11 @@ local function question(txn, backend, named)
 			headers[name] = { table.unpack(values, 0, #values) }
 		end
 	end
+
 	return headers
 end
 
--- Authelia refuses more than 4,096 bytes of headers, so its endpoints get no copy of the URL that they do not read.
+-- Authelia rejects more than 4,096 bytes of headers, so its endpoints get only the copies of the URL that they read.
 local unread_headers = {
 	["/api/authz/forward-auth"] = { "x-auth-request-redirect", "x-original-url" },
 	["/api/authz/auth-request"] = { "x-auth-request-redirect", "x-forwarded-uri" },
@@ -114,7 +120,7 @@ local function is_passing(status)
 	return status >= 200 and status <= 299
 end
 
--- Returns the status and the headers of an answer, or nothing if it is not HTTP.
+-- Returns the status and the headers of a response, or nothing if it is not HTTP.
 local function read_head(socket)
 	local status = tonumber((socket:receive("*l") or ""):match("^HTTP/%S+ (%d%d%d)"))
 	local headers = {}
@@ -123,6 +129,7 @@ local function read_head(socket)
 		if line == "" then
 			return status, headers
 		end
+
 		local name, value = (line or ""):match("^([^:]+):%s*(.*)$")
 		if not name then
 			return
@@ -132,10 +139,10 @@ local function read_head(socket)
 	end
 end
 
--- Returns the status, headers and body of an answer that is too large for a socket.
-local function ask_again(address, path, asked)
-	local url = "http://" .. asked.host[1] .. path
-	local got = core.httpclient():get({ url = url, dst = address, headers = asked, timeout = timeout_seconds * 1000 })
+-- Returns the status, headers and body of a response that is too large for a socket.
+local function refetch(address, path, sent_headers)
+	local url = "http://" .. sent_headers.host[1] .. path
+	local got = core.httpclient():get({ url = url, dst = address, headers = sent_headers, timeout = timeout_seconds * 1000 })
 	local headers = {}
 	for name, values in pairs(got.headers or {}) do
 		for index = 0, hop_headers[name] and -1 or #values do
@@ -150,7 +157,7 @@ local function refuse(txn, reason)
 end
 
 local function pass(txn, headers, named)
-	-- Another login service may have set cookies before.
+	-- Another auth service may have set cookies before.
 	local cookies = txn:get_priv() or {}
 	local cookie_bytes = #table.concat(cookies)
 	for _, header in ipairs(headers) do
@@ -159,7 +166,7 @@ local function pass(txn, headers, named)
 			cookies[#cookies + 1] = value
 			cookie_bytes = cookie_bytes + #value
 		elseif is_identity(plain(name)) or named[plain(name)] then
-			-- HAProxy does not say whether the header had room.
+			-- HAProxy does not report whether the header fit.
 			local count = txn.f:req_fhdr_cnt(name)
 			txn.http:req_add_header(name, value)
 			if txn.f:req_fhdr_cnt(name) == count then
@@ -167,6 +174,7 @@ local function pass(txn, headers, named)
 			end
 		end
 	end
+
 	if cookie_bytes > cookie_bytes_max then
 		return refuse(txn, "the cookies of the login service are too large")
 	end
@@ -174,22 +182,26 @@ local function pass(txn, headers, named)
 		txn:set_priv(cookies)
 		txn:set_var("txn.login_cookies", true)
 	end
+
 	txn:set_var("txn.authenticated", true)
 end
 
-local function answer(txn, status, headers, body)
+local function respond(txn, status, headers, body)
 	if #body > body_bytes_max then
 		return refuse(txn, "the answer of the login service is too large")
 	end
-	-- HAProxy does not count this answer as an error, so the request log would miss it.
+
+	-- HAProxy does not count this response as an error, so the request log would miss it.
 	if status >= 400 then
 		txn:set_loglevel(core.notice)
 	end
+
 	if #body > reply_bytes_max then
 		txn:set_priv({ status = status, headers = headers, body = body })
 		txn:set_var("txn.login_answer", true)
 		return
 	end
+
 	local reply = txn:reply({ status = status, body = body })
 	for _, header in ipairs(headers) do
 		reply:add_header(header.name, header.value)
@@ -204,19 +216,22 @@ core.register_action("forward_auth", { "http-req" }, function(txn, address, back
 	if not socket:connect(address) then
 		return
 	end
-	local asked = question(txn, backend, named)
-	drop_unread(asked, path)
-	socket:send(request_text(path, asked))
+
+	local sent_headers = request_headers(txn, backend, named)
+	drop_unread(sent_headers, path)
+	socket:send(request_text(path, sent_headers))
 	local status, headers = read_head(socket)
 	local body = status and not is_passing(status) and socket:receive(socket_bytes_max + 1) or ""
 	socket:close()
+
 	if is_old and #body > socket_bytes_max then
-		status, headers, body = ask_again(address, path, asked)
+		status, headers, body = refetch(address, path, sent_headers)
 	end
+
 	if status and is_passing(status) then
 		pass(txn, headers, named)
 	elseif status then
-		answer(txn, status, headers, body)
+		respond(txn, status, headers, body)
 	end
 end, 3)
 

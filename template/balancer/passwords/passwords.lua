@@ -1,4 +1,5 @@
--- Has the balancer verify passwords with slow hashes (password-service.ts), because computing them here would block a thread of HAProxy.
+-- Asks the balancer to verify passwords with slow hashes (password-service.ts), because computing them here would block
+-- an HAProxy thread.
 
 -- The C library has the same limit.
 local password_bytes_max = 511
@@ -6,7 +7,7 @@ local timeout_seconds = 60
 -- A balancer that restarts is back within this many attempts.
 local attempts_max, pause_ms = 20, 250
 
--- The checksums of right passwords. Their users need no balancer until the next reload.
+-- Checksums of verified passwords. These users can log in without the balancer until the next reload.
 local cache_size_max = 4096
 local cache, cache_size = {}, 0
 

@@ -1,4 +1,5 @@
--- "lua.await_entry SECONDS" waits until the map of routes has the key in txn.awaited. HAProxy's own rules would look again only when data arrives.
+-- "lua.await_entry SECONDS" waits until the route map contains the key in txn.awaited. HAProxy's own rules would check
+-- again only when data arrives.
 local entries = Map.new(os.getenv("DISCO_ROUTES_MAP"), Map._beg)
 
 core.register_action("await_entry", { "tcp-req", "http-req" }, function(txn, seconds)
