@@ -42,7 +42,7 @@ describe("lines of the talks", () => {
 		const checks = (await json("/agent/checks")) as Record<string, { readonly Name: string }>;
 		expect(checks["api"]?.Name).toBe("HTTP API on port 5000");
 		expect(checks["mem-util"]?.Name).toBe("Memory utilization");
-		expect(agent.output()).toContain('write args = ["/bin/sh", "-c", "/usr/local/bin/check_mem.py"]');
+		expect(agent.output()).toContain('use args = ["/bin/sh", "-c", "/usr/local/bin/check_mem.py"]');
 	});
 
 	it.each([
