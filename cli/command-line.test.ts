@@ -69,7 +69,7 @@ describe("command line", () => {
 		[["agent", "-frob"], 1, "", /unknown option -frob/],
 		[["agent"], 1, "", /data_dir is missing/],
 		[["validate"], 1, "", /nothing to check/],
-		[["completion", "tcsh"], 1, "", /"tcsh" is not bash, zsh or fish/],
+		[["completion", "tcsh"], 1, "", /unsupported shell "tcsh"; expected bash, zsh or fish/],
 		[["catalog", "nodes", "-format=xml"], 1, "", /must be pretty or json \(got "xml"\)/],
 		[["watch", "-type=frob"], 1, "", /unknown watch type "frob"/],
 		[["lock", "a"], 1, "", /expected a PREFIX and the COMMAND/],

@@ -14,7 +14,7 @@ export const catalogServices = simpleCommand({
 		node: { kind: "string", usage: "Only services of this node (name or ID)", placeholder: "node" },
 		"node-meta": {
 			kind: "list",
-			usage: "Only services of nodes with this metadata; may be repeated",
+			usage: "Only services of nodes with this metadata; can be repeated",
 			placeholder: "key=value",
 		},
 		tags: { kind: "bool", usage: "Print the tags, too" },
@@ -33,7 +33,7 @@ export const catalogServices = simpleCommand({
 		);
 
 		if (services.length === 0) {
-			io.stderr("No service matches\n");
+			io.stderr("No matching services found\n");
 			return 0;
 		}
 
@@ -42,13 +42,14 @@ export const catalogServices = simpleCommand({
 			io.stdout(jsonText(Object.fromEntries(sorted)));
 			return 0;
 		}
-		io.stdout(
-			columns(sorted.map(([name, tags]) => (values.tags === true ? [name, tags.toSorted().join(",")] : [name]))),
-		);
+
+		const rows = sorted.map(([name, tags]) => (values.tags === true ? [name, tags.toSorted().join(",")] : [name]));
+		io.stdout(columns(rows));
 		return 0;
 	},
 });
 
+/** Returns the name of each service on a node, together with the tags of all its instances on that node. */
 async function servicesOfNode(
 	client: Client,
 	node: string,
@@ -56,10 +57,12 @@ async function servicesOfNode(
 ): Promise<(readonly [string, readonly string[]])[]> {
 	const found = (await client.catalog.node(node, read)).value;
 	const tags = new Map<string, Set<string>>();
+
 	for (const service of Object.values(found?.Services ?? {})) {
 		const known = tags.get(service.Service) ?? new Set();
 		for (const tag of service.Tags) known.add(tag);
 		tags.set(service.Service, known);
 	}
+
 	return [...tags].map(([name, all]) => [name, [...all]] as const);
 }

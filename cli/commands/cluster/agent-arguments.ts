@@ -7,7 +7,10 @@ import { DiscoError } from "../../../lib/errors.ts";
 import type { FlagSpecs } from "../../../lib/options/flags.ts";
 import type { CommandIo } from "../../command.ts";
 
-/** The agent's options that matter most for these commands; the others work, too, but the help does not list them. */
+/**
+ * The options of `disco agent` that the help of `disco cluster init`, `join` and `recover` lists. The other options are
+ * accepted too, but hidden.
+ */
 const visibleFlags: ReadonlySet<string> = new Set([
 	"advertise",
 	"bind",
@@ -20,7 +23,10 @@ const visibleFlags: ReadonlySet<string> = new Set([
 	"node",
 ]);
 
-/** The options of `disco agent`, most of them hidden from the help. Unlike there, the data directory has a default. */
+/**
+ * The options that the cluster commands pass on to `disco agent`. `-data-dir` has its own help text, because these
+ * commands have a default for it and `disco agent` does not.
+ */
 export const passedFlags: FlagSpecs = {
 	...Object.fromEntries(
 		Object.entries(agentFlags).map(([name, spec]) => [name, visibleFlags.has(name) ? spec : { ...spec, hidden: true }]),
@@ -32,8 +38,9 @@ export const passedFlags: FlagSpecs = {
 };
 
 /**
- * Returns the options for `disco agent`: those that are not in `own`, plus the default data directory if none is
- * configured.
+ * Builds the arguments for `disco agent`, and loads the configuration that results from them. `inOrder` contains all
+ * options on the command line, and those in `commandFlags` are left out because they are meant for the cluster command
+ * itself. Adds the default data directory if none is configured.
  */
 export function agentArguments(
 	inOrder: readonly { readonly name: string; readonly text: string }[],
@@ -42,6 +49,7 @@ export function agentArguments(
 ): { readonly args: readonly string[]; readonly config: RuntimeConfig } {
 	const args = inOrder.filter(({ name }) => !Object.hasOwn(own, name)).map(({ name, text }) => `-${name}=${text}`);
 
+	// A configuration file may set the data directory, so try without the default first.
 	try {
 		const config = load(args, io);
 		if (config.dataDir !== "") return { args, config };
@@ -60,7 +68,7 @@ function load(args: readonly string[], io: CommandIo): RuntimeConfig {
 	return config;
 }
 
-/** Derives the default node name from a host name, which often looks like `Web1.example.com`. */
+/** Derives the default node name from a host name. For example, `Web1.example.com` becomes `web1-example-com`. */
 function deriveNodeName(hostName: string): string {
 	return (
 		hostName
@@ -70,7 +78,9 @@ function deriveNodeName(hostName: string): string {
 	);
 }
 
-/** Fails with `ARGUMENT_INVALID` if an agent token cannot be created for this name. */
+/**
+ * Fails with `ARGUMENT_INVALID` if the node name is not allowed in an ACL node identity, which the agent's token needs.
+ */
 export function requireNodeName(node: string): void {
 	if (!isIdentityName(node)) throw new DiscoError("ARGUMENT_INVALID", invalidNodeNameMessage(node));
 }

@@ -32,7 +32,10 @@ export const restoreFlags = {
 	force: { kind: "bool", usage: "With -restore-identity: continue even if a previous server can be reached" },
 } as const;
 
-/** Writes the files of a new cluster, unless they exist. An interrupted call can be repeated with the same options. */
+/**
+ * Writes the identity file of a new cluster's first server and, with `-restore`, its data. Does nothing if the data
+ * directory already belongs to a cluster. An interrupted call can be repeated with the same options.
+ */
 export async function beginCluster(
 	config: RuntimeConfig,
 	values: {
@@ -51,12 +54,13 @@ export async function beginCluster(
 	if (backup === undefined) {
 		if (previousIdentity !== undefined) throw new DiscoError("ARGUMENT_INVALID", "-restore-identity needs -restore");
 		if (existing === undefined) await writeIdentity(dataDir, newCluster(config, routes));
-		// If a restore is unfinished, the agent refuses to start and reports why.
+		// The remaining case is an unfinished restore without `-restore`. The agent reports that when it fails to start.
 		return;
 	}
 
 	const snapshot = await readBackup(backup);
 	const previous = previousIdentity === undefined ? undefined : await readPreviousCluster(previousIdentity, snapshot);
+	// With the lost cluster's CA and gossip key, that cluster's agents can rejoin.
 	const keepsAgents = previous !== undefined;
 	if (keepsAgents) requireFreeName(config.nodeName, snapshot);
 	if (keepsAgents && values.force !== true) await requireLostServers(previous);
@@ -65,6 +69,7 @@ export async function beginCluster(
 	if (existing === undefined) await writeIdentity(dataDir, identity);
 	await restoreCluster(config, { snapshot, nodeId: identity.nodeId, keepsAgents });
 
+	// The restore is complete, so remove the `isRestoring` marker.
 	await changeIdentity(dataDir, ({ founding, ...others }) => {
 		const { isRestoring: _, ...restored } = founding ?? { managementToken: "" };
 		return { ...others, founding: restored };
@@ -81,11 +86,13 @@ function newCluster(
 	founding: Pick<Founding, "isRestoring"> = {},
 ): Identity {
 	requireNewServer(config, "that was started without disco cluster init");
+	// `servers` is dropped, because it lists the servers of the lost cluster.
 	const { join, servers: _, ...shared } = previous ?? generateClusterKeys(config);
 	const managementToken = uuid(nodeRandom);
 	return { ...firstServer(config, { ...routes, ...shared, founding: { managementToken, ...founding } }), join };
 }
 
+/** Generates a new CA and gossip key. The result has the same shape as the data that a lost cluster provides. */
 function generateClusterKeys({ datacenter, dns }: RuntimeConfig): PreviousCluster {
 	const signer = createSigner(`disco ${datacenter}`, { nowMs: nodeClock.nowMs(), servers: {} });
 	return {

@@ -10,6 +10,7 @@ export function formatCaProgress({ Step: step, Waiting: waiting }: ClusterAuthor
 	const consul = waiting.filter((each) => each.Consul).map((each) => each.Node);
 
 	const lines = [
+		// A rotation has two steps: the agents first add the new CA (`trust`), and then get certificates from it (`renew`).
 		step === "trust"
 			? "A new CA is ready. It will sign certificates once the agents trust it."
 			: "A new CA signs certificates. The old one will be removed once no agent needs it.",

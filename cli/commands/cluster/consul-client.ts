@@ -27,6 +27,7 @@ export async function createConsulClient(
 	if (ttl !== undefined || uses !== undefined) throw invalid("options -ttl and -uses cannot be used with -consul");
 	if (!isAbsolute(given)) throw invalid(`option -config-dir: "${given}" is not an absolute path`);
 
+	// Remove trailing slashes, unless the path is just "/".
 	const dir = given.replace(/(?<=.)\/+$/, "");
 	const usesAutoEncrypt = values["auto-encrypt"] === true;
 	const isJson = wantsJson(values.format);

@@ -1,13 +1,16 @@
 import type { ConsulAgentAdmission } from "../../../client/index.ts";
 import { includesStage } from "../../../lib/api/index.ts";
 
-/** The files of a Consul client agent, by name. All names are relative to one directory. */
+/** The contents of a Consul client agent's files, by path. The paths are relative to its configuration directory. */
 export type ConsulFiles = Readonly<Record<string, string>>;
 
 const serverPortDefault = 8300;
 /** The data directory of HashiCorp's packages. Consul does not start without one. */
 const dataDir = "/opt/consul";
-/** Consul warns about unknown kinds of files in its configuration directory, but ignores subdirectories. */
+/**
+ * The PEM files are in a subdirectory, because Consul warns about unknown file types in its configuration directory but
+ * ignores subdirectories.
+ */
 const fileNames = {
 	settings: "disco.hcl",
 	data: "disco-data.hcl",
@@ -17,8 +20,8 @@ const fileNames = {
 };
 
 /**
- * Returns the complete configuration of a client agent. Without a private key, the agent asks the servers for its
- * certificate.
+ * Returns all configuration files of a Consul client agent. If `privateKey` is undefined, they enable `auto_encrypt`,
+ * with which the agent requests its certificate from the servers.
  */
 export function consulFiles(
 	admission: ConsulAgentAdmission,
@@ -75,9 +78,12 @@ function renderSettings(admission: ConsulAgentAdmission, dir: string, hasCertifi
 }
 
 /**
- * Returns the settings that accept plain gossip, which other agents still send while an open cluster is being secured.
- * The agent itself encrypts from the start, because it would otherwise need another restart before the others require
- * encryption. Other Consul agents that do not have the key yet reach it through disco's agents.
+ * Returns the settings that make the agent accept unencrypted gossip, which other agents still send while an open
+ * cluster is being secured. Returns no lines once the cluster requires encryption.
+ *
+ * The agent encrypts its outgoing gossip from the start, because it would otherwise need another restart before the
+ * others require encryption. Other Consul agents that do not have the key yet reach it indirectly, through disco's
+ * agents.
  */
 function gossipLines({ Stage: stage }: ConsulAgentAdmission): readonly string[] {
 	if (stage === undefined || includesStage(stage, "required")) return [];

@@ -18,13 +18,13 @@ export function firstServer(
 
 /**
  * Fails with `CLUSTER_EXISTS` if the data directory contains a server's data, or with `ARGUMENT_INVALID` if the node
- * name cannot be used.
+ * name cannot be used. `serverDescription` follows "a server" in the message, for example "of another cluster".
  */
 export function requireNewServer({ dataDir, nodeName }: RuntimeConfig, owner: string): void {
 	if (existsSync(join(dataDir, "raft")))
 		throw new DiscoError(
 			"CLUSTER_EXISTS",
-			`${dataDir} has the data of a server ${owner}; choose another directory with -data-dir`,
+			`${dataDir} contains the data of a server ${owner}; choose another directory with -data-dir`,
 		);
 	requireNodeName(nodeName);
 }

@@ -9,10 +9,16 @@ const readyMsMax = 30_000;
 
 export const addServersAdvice = "Add two servers, so that one of the three may fail.";
 
-/** How many machines each of a new cluster's join commands admits, so that the same command works on all of them. */
+/**
+ * How many machines each of a new cluster's join tokens admits. With several uses, the user can run the same join
+ * command on every machine.
+ */
 const firstUses = { server: 2, client: 10 } as const;
 
-/** Returns the lines that explain how other machines join. Without `withTokens`, they contain no secrets. */
+/**
+ * Returns the lines that explain how other machines join. If `withTokens` is true, this creates join tokens and
+ * includes them. Otherwise, the lines show how to create the tokens, and contain no secrets.
+ */
 export async function joinLines({ membership }: Client, withTokens: boolean): Promise<readonly string[]> {
 	const joinLine = async (kind: "server" | "client") => {
 		const { Token: token } = await membership.createJoinToken({ Kind: kind, Uses: firstUses[kind] });
@@ -27,7 +33,10 @@ export async function joinLines({ membership }: Client, withTokens: boolean): Pr
 	];
 }
 
-/** Retries a call until the first leader has written the cluster's tokens. */
+/**
+ * Retries a call for up to 30 seconds. A new cluster rejects requests until its first leader has stored the initial ACL
+ * tokens.
+ */
 export async function untilFounded<T>(call: () => Promise<T>): Promise<T> {
 	const untilMs = nodeClock.monotonicMs() + readyMsMax;
 	for (;;) {
@@ -44,7 +53,10 @@ export async function untilFounded<T>(call: () => Promise<T>): Promise<T> {
 	}
 }
 
-/** Returns the address at which this machine's programs reach the agent. */
+/**
+ * Returns the address at which this machine's programs reach the agent: its first listener for plain HTTP over TCP.
+ * Falls back to the default address if there is no such listener.
+ */
 export function localAddress({ http }: Pick<RunningAgent, "http">): string {
 	const found = http.find((each) => !("path" in each) && each.secure !== true);
 	if (found === undefined || "path" in found) return "127.0.0.1:8500";

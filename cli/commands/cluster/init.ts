@@ -15,7 +15,7 @@ import { machineLines } from "./machine-lines.ts";
 import { portsNote } from "./network-notes.ts";
 
 const ownFlags = {
-	prepare: { kind: "bool", usage: "Only write the files; then disco agent -data-dir=DIR runs the server" },
+	prepare: { kind: "bool", usage: "Only write the files; start the server later with disco agent -data-dir=DIR" },
 	balancers: {
 		kind: "bool",
 		usage:
@@ -46,7 +46,7 @@ export const init: Command = {
 		const { identity } = config;
 		io.stdout(portsNote(config, io.env));
 
-		// The token is empty in a datacenter that joined another one.
+		// The token is missing once the first start has completed, and empty on the first server of a secondary datacenter.
 		const managementToken = identity?.founding?.managementToken || undefined;
 		const keepsProfile = values["no-profile"] !== true;
 
@@ -71,8 +71,8 @@ export const init: Command = {
 };
 
 /**
- * Prints the tokens once the new cluster is ready, and removes the data that only the first start needed from the
- * identity.
+ * Waits until the new cluster is ready, and prints its tokens. Then removes `founding` from the identity file, because
+ * only the first start needs that data, which includes the management token.
  */
 async function finishInit(
 	identity: Identity,
@@ -88,13 +88,16 @@ async function finishInit(
 	const address = localAddress(running);
 	const client = createClient({ address, token: managementToken });
 	try {
+		// Any request that needs the management token shows whether the cluster is ready.
 		await untilFounded(() => client.membership.joinTokens());
 		const { authorities } = identity;
 		const { line, isShown } = await saveToken({ address, token: managementToken, authorities }, keepsProfile, io);
 
 		const headline = `Cluster ${identity.datacenter} is ready: TLS, encrypted gossip, access control that denies by default.`;
 		const lines = await joinLines(client, isShown);
-		if (io.env[edgeQuietVariable] !== "single" || isShown)
+		// A single-machine disco-edge needs no join instructions, but a token that is shown only once must be printed.
+		const isSingleMachine = io.env[edgeQuietVariable] === "single";
+		if (!isSingleMachine || isShown)
 			io.stdout(`\n${[headline, line, ...machineLines(running, config), ...lines, addServersAdvice].join("\n")}\n\n`);
 
 		// This comes last, so that the tokens are printed again if the command is killed before this point.
@@ -105,8 +108,9 @@ async function finishInit(
 }
 
 /**
- * Saves the management token in the user's profile if `keepsProfile` is set, and returns a line about it. If standard
- * output is not a terminal, it is usually a log, so the line then contains the token only if it is stored nowhere else.
+ * Saves the management token in the user's profile if `savesProfile` is set, and returns a line that shows the token or
+ * its location. If standard output is not a terminal, it usually goes to a log, so the line then contains the token
+ * only if it was not saved.
  */
 async function saveToken(
 	profile: Profile,
@@ -116,8 +120,9 @@ async function saveToken(
 	const advice = "set HOME, or run the command again with -no-profile, which prints the token";
 	const path = keepsProfile ? await writeProfile(io.env, profile, advice) : undefined;
 
-	if (io.columns === undefined && path !== undefined)
-		return { line: `The management token is in ${path}.`, isShown: false };
+	const isTerminal = io.columns !== undefined;
+	if (!isTerminal && path !== undefined) return { line: `The management token is in ${path}.`, isShown: false };
+
 	const place = path === undefined ? "" : `  (saved for this user in ${path})`;
 	return { line: `Management token, shown once:      ${profile.token}${place}`, isShown: true };
 }

@@ -23,8 +23,12 @@ import { completeDatacenter, newDatacenter } from "./new-datacenter.ts";
 import { saveReadOnlyProfile } from "./read-only-profile.ts";
 
 const ownFlags = {
-	prepare: { kind: "bool", usage: "Only write the files; then disco agent -data-dir=DIR runs the agent" },
-	"token-file": { kind: "string", usage: "File with the join token; - is standard input", placeholder: "file" },
+	prepare: { kind: "bool", usage: "Only write the files; start the agent later with disco agent -data-dir=DIR" },
+	"token-file": {
+		kind: "string",
+		usage: "File that contains the join token, or - for standard input",
+		placeholder: "file",
+	},
 } as const satisfies FlagSpecs;
 
 const about = `Add this machine to a cluster, and run its agent. A server prints the token with "disco cluster init" or "disco cluster token create"; you can also pass it in
@@ -38,7 +42,7 @@ export const join: Command = {
 	async run(given, io, path) {
 		const flags = { ...passedFlags, ...ownFlags };
 		const first = parseFlags(given, flags);
-		// The token may come before the options.
+		// Parsing stops at the token, so the options that follow it need a second pass.
 		const [token, ...after] = first.rest;
 		const second = parseFlags(after, flags);
 		if (first.help || second.help) {
@@ -55,11 +59,16 @@ export const join: Command = {
 		const isNew = config.identity === undefined;
 		if (isNew) {
 			const text = await readJoinToken(token, values["token-file"], io);
-			if (values.prepare !== true && !isForDatacenter(text) && (await joinRunningAgent(text, config, io))) return 0;
+
+			const mayUseRunningAgent = values.prepare !== true && !isForDatacenter(text);
+			if (mayUseRunningAgent && (await joinRunningAgent(text, config, io))) return 0;
+
 			const identity = await requestIdentity(text, config);
 			await writeIdentity(config.dataDir, identity);
 			io.stdout(portsNote({ ...config, identity }, io.env) + (isForDatacenter(text) ? "" : secondServerNote(identity)));
 		}
+
+		// The key that was saved for retrying the join is no longer needed, because the identity file now exists.
 		await forgetNewAgent(config.dataDir);
 
 		if (values.prepare === true) {
@@ -71,6 +80,7 @@ export const join: Command = {
 			await completeDatacenter(running, config.dataDir, io);
 			await saveReadOnlyProfile(running, config.dataDir, io);
 			if (!isNew) return;
+
 			// Load the configuration again, because the new identity changes it.
 			const lines = machineLines(running, agentArguments(inOrder, ownFlags, io).config);
 			if (lines.length > 0) io.stdout(`${lines.join("\n")}\n\n`);
@@ -78,7 +88,9 @@ export const join: Command = {
 	},
 };
 
+/** Reads the join token from `-token-file`, the argument or DISCO_JOIN_TOKEN, in that order of precedence. */
 async function readJoinToken(argument: string | undefined, file: string | undefined, io: CommandIo): Promise<string> {
+	// `readDataArgument` treats "-" as standard input, and "@PATH" as a file.
 	const fromFile = file === undefined || file === "-" ? file : `@${file}`;
 	const given = fromFile ?? argument ?? io.env["DISCO_JOIN_TOKEN"];
 	if (given === undefined || given === "")
@@ -92,7 +104,9 @@ async function readJoinToken(argument: string | undefined, file: string | undefi
 	return /disco-join-[\w-]+/.exec(text)?.[0] ?? text;
 }
 
-/** Returns whether a token creates a datacenter, which always begins with a new agent. */
+/**
+ * Returns whether a token creates a new datacenter. Such a token cannot be passed to an agent that is already running.
+ */
 function isForDatacenter(text: string): boolean {
 	return decodeJoinToken(text).kind === "datacenter";
 }

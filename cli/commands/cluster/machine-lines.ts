@@ -7,7 +7,7 @@ import { localAddress } from "./first-start.ts";
 
 /** Returns the lines that show where to find this machine's web UI and the tokens of its tools. */
 export function machineLines(running: RunningAgent, { dataDir, ui, uiPath }: RuntimeConfig): readonly string[] {
-	// disco-edge starts the tools itself.
+	// disco-edge sets this variable. It starts the tools itself, so the user does not need their tokens.
 	if (process.env[edgeQuietVariable]) return [];
 
 	const hasHttp = running.http.some((each) => !("path" in each) && each.secure !== true);

@@ -13,7 +13,9 @@ test("names the ports that a machine with a public address uses", () => {
 });
 
 test("warns only the second server", () => {
-	expect(secondServerNote({ kind: "server", servers: ["a"] })).toContain("Two servers tolerate no failure");
+	expect(secondServerNote({ kind: "server", servers: ["a"] })).toContain(
+		"A cluster with two servers cannot tolerate a failure",
+	);
 	expect(secondServerNote({ kind: "server", servers: ["a", "b"] })).toBe("");
 	expect(secondServerNote({ kind: "client", servers: ["a"] })).toBe("");
 });

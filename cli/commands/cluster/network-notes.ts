@@ -12,16 +12,16 @@ interface Machine {
 	readonly identity?: Pick<Identity, "kind" | "routesKey"> | undefined;
 }
 
-/** Returns a note about which ports to open. It is empty unless the other machines reach this one over the internet. */
+/** Returns a note about which firewall ports to open. It is empty unless this machine advertises a public address. */
 export function portsNote({ advertiseAddress, ports, identity }: Machine, env: CommandIo["env"] = {}): string {
 	if (identity === undefined || !isPublicAddress(advertiseAddress)) return "";
 
+	// DISCO_LINK_PORT=0 disables the mTLS link, and only a machine with the routes key runs a balancer that uses it.
 	const linkPort = Number(env["DISCO_LINK_PORT"] || linkPortDefault);
-	const tcp = [
-		...(identity.kind === "server" ? [ports.server] : []),
-		ports.serfLan,
-		...(identity.routesKey === undefined || linkPort === 0 ? [] : [linkPort]),
-	];
+	const usesLink = identity.routesKey !== undefined && linkPort !== 0;
+	const isServer = identity.kind === "server";
+	const tcp = [...(isServer ? [ports.server] : []), ports.serfLan, ...(usesLink ? [linkPort] : [])];
+
 	return `This machine uses its public address ${advertiseAddress}. Open TCP ${tcp.join(", ")} and UDP ${ports.serfLan} for each of the other machines:
   ufw allow proto tcp from OTHER_MACHINE to any port ${tcp.join(",")}
   ufw allow proto udp from OTHER_MACHINE to any port ${ports.serfLan}
@@ -30,8 +30,9 @@ export function portsNote({ advertiseAddress, ports, identity }: Machine, env: C
 
 /** Returns a warning if the agent was just admitted as the second server, and otherwise an empty string. */
 export function secondServerNote({ kind, servers }: Pick<Identity, "kind" | "servers">): string {
+	// `servers` lists the servers that the cluster had before this agent joined.
 	if (kind !== "server" || servers.length !== 1) return "";
-	return `The cluster had one server before this one. Two servers tolerate no failure: while either is down, the cluster accepts no changes. Make sure that a third one joins.
-With only two machines, join this one as a client instead, so that its failure does no harm: disco cluster token create client
+	return `This is the cluster's second server. A cluster with two servers cannot tolerate a failure: while either server is down, it accepts no changes. Add a third server.
+If you have only two machines, join this one as a client instead, so that the cluster keeps working without it. To get a client token, run: disco cluster token create client
 `;
 }

@@ -27,6 +27,8 @@ export async function newDatacenter(token: JoinToken, config: RuntimeConfig): Pr
 	const admission = await askToJoin(token, { node, nodeId, privateKey });
 
 	const { datacenter, domain, authorities, certificate, gossipKey, primary, tokens } = admission;
+
+	// Older servers respond as if they admitted an ordinary agent, without a CA certificate or a replication token.
 	if (!new X509Certificate(certificate).ca || primary === undefined || tokens?.replication === undefined)
 		throw new DiscoError(
 			"SERVERS_OUTDATED",
@@ -46,8 +48,9 @@ export async function newDatacenter(token: JoinToken, config: RuntimeConfig): Pr
 }
 
 /**
- * On the first server of a new datacenter, prints how other machines join it. The datacenter rejects all requests until
- * it has replicated the primary's tokens, so this waits for them and reports if they do not arrive.
+ * On the first server of a new datacenter, prints how other machines join it. Does nothing on other agents, or after
+ * the first start. The datacenter rejects all requests until it has replicated the primary's tokens, so this waits for
+ * them and prints an error if they do not arrive.
  */
 export async function completeDatacenter(running: RunningAgent, dataDir: string, io: CommandIo): Promise<void> {
 	const { datacenter, primary, tokens, founding } = readIdentity(dataDir) ?? {};

@@ -21,7 +21,10 @@ import { DiscoError, errorCode } from "../../../lib/errors.ts";
 import { nodeClock, nodeNetwork } from "../../../lib/node/index.ts";
 import { describeFileError } from "../../output/file-reason.ts";
 
-/** The data that `disco cluster init -restore` takes over from the identity file of a lost server. */
+/**
+ * The keys and settings of a lost cluster, which `disco cluster init -restore-identity` reads from the identity file of
+ * one of its servers.
+ */
 export interface PreviousCluster
 	extends Pick<
 		Identity,
@@ -71,19 +74,24 @@ export async function readPreviousCluster(
 	const content = stored?.kind === "membership" ? stored.value : undefined;
 	const isListed = records.some(({ kind, value }) => kind === "admission" && value.nodeId === identity.nodeId);
 	const trusted = new Set(identity.authorities.map(caId));
-	if (mustMatch && !isListed && content?.authorities?.some((each) => trusted.has(caId(each))) !== true)
+
+	// The file matches the snapshot if the snapshot lists its server, or if both trust the same CA.
+	const sharesCa = () => content?.authorities?.some((each) => trusted.has(caId(each))) === true;
+	if (mustMatch && !isListed && !sharesCa())
 		throw new DiscoError(
 			"IDENTITY_INVALID",
 			`${file} does not belong to the cluster of this snapshot; copy the file from one of that cluster's servers`,
 		);
 
-	// The CA may have been rotated after the identity file or the snapshot was written.
+	// The CA may have been rotated between the writing of the two files. Use the snapshot's CA if the identity file can
+	// decrypt its key, and otherwise the identity file's CA.
 	const signer = content?.signer !== undefined && canUnseal(content.signer, access) ? content.signer : own;
 	const { sealKey } = toCaKey(signer, access);
 
 	const { datacenter, domain, gossipKey } = identity;
 	const routesKey = unsealRoutesKey(content?.routesKey, access) ?? identity.routesKey;
 	const nodes = records.flatMap(({ kind, value }) => (kind === "node" ? [value.address] : []));
+
 	return {
 		datacenter,
 		domain,
@@ -93,6 +101,7 @@ export async function readPreviousCluster(
 		authorities: signer === own ? identity.authorities : (content?.authorities ?? identity.authorities),
 		join: [...new Set([...identity.join, ...nodes])].slice(0, joinMax),
 		servers: [...new Set([...savedServers(snapshot).map(({ Address }) => Address), ...identity.servers])],
+		// Agents follow the servers with the highest incarnation, so each restore must use a higher number than the last.
 		incarnation: Math.max(Math.floor(nodeClock.nowMs()), (identity.incarnation ?? 0) + 1),
 	};
 }
@@ -110,6 +119,7 @@ export async function requireLostServers({ servers }: PreviousCluster): Promise<
 	);
 }
 
+/** Returns whether `access` can decrypt the CA's private key. */
 function canUnseal(signer: Signer, access: Parameters<typeof unlockSealKey>[1]): boolean {
 	try {
 		return unlockSealKey(signer, access) !== "";

@@ -30,7 +30,7 @@ export async function saveReadOnlyProfile(running: RunningAgent, dataDir: string
 			`\nThis machine belongs to the cluster. Your commands can now show its nodes and services.\nTo manage the cluster from here, ${advice}\n\n`,
 		);
 	} catch (error) {
-		// The agent itself does not need the profile.
-		io.stderr(`Without a profile, your commands need CONSUL_HTTP_TOKEN: ${errorMessage(error)}\n`);
+		// This is only a warning, because the agent itself does not need the profile.
+		io.stderr(`Failed to save a profile: ${errorMessage(error)}. Set CONSUL_HTTP_TOKEN to use disco's commands.\n`);
 	}
 }

@@ -1,14 +1,17 @@
 import type { AclToken, AclTokenUses } from "../../../client/index.ts";
 
 /**
- * Older uses are ignored. Blocking queries repeat after at most 5 minutes 20 seconds, unless a program asks for a
- * longer wait.
+ * Requests older than this are ignored. A program that is still running repeats its blocking queries at least every 5
+ * minutes 20 seconds, unless it requests a longer wait.
  */
 const recentSeconds = 6 * 60;
 const linesMax = 10;
 const namesMax = 3;
 
-/** Describes the recent requests that no rule allows, in one line for each token, machine and permission. */
+/**
+ * Describes the recent requests that access control would deny, in one line for each token, machine and permission.
+ * Example: `web from 10.0.0.2: key:read on "config/a", 12 s ago`.
+ */
 export function describeRecentDenials(uses: readonly AclTokenUses[], tokens: readonly AclToken[]): readonly string[] {
 	const descriptions = new Map(tokens.map(({ AccessorID: id, Description }) => [id, Description ?? ""]));
 	const lines = uses.flatMap(({ AccessorID: id, Address: address, Uses }) => {

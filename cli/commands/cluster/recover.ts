@@ -8,11 +8,11 @@ import { runAgent } from "../agent.ts";
 import { agentArguments, passedFlags } from "./agent-arguments.ts";
 
 const ownFlags = {
-	prepare: { kind: "bool", usage: "Only write the files; then disco agent -data-dir=DIR runs the server" },
+	prepare: { kind: "bool", usage: "Only write the files; start the server later with disco agent -data-dir=DIR" },
 	force: { kind: "bool", usage: "Continue even if another server can be reached" },
 } as const satisfies FlagSpecs;
 
-const about = `Continue with this server alone after all other servers were permanently lost, and run it. Stop its agent first. The command copies the server's data
+const about = `Make this server the cluster's only server after all others were permanently lost, and run it. Stop its agent first. The command backs up the server's data
 before it changes anything. The lost servers cannot return with their old data; add new ones instead. If one of them can still start, start it
 instead of using this command.`;
 
@@ -32,15 +32,17 @@ export const recover: Command = {
 		const options = { network: nodeNetwork, force: values.force === true, logger: silentLogger };
 		const recovered = await recoverServer(config, options);
 
+		const nextStep =
+			config.identity === undefined
+				? "Next: add new servers with -server and -retry-join."
+				: "Next: run disco cluster remove NODE for each lost server, then disco cluster token create server for new ones.";
 		const lines =
 			recovered === undefined
-				? ["This server is already the only one of its cluster."]
+				? ["This server is already the only one in its cluster."]
 				: [
 						`The cluster continues with this server alone. Lost servers: ${recovered.lost.join(", ")}`,
-						`Its previous data is in ${recovered.copy}; remove that directory once everything works.`,
-						config.identity === undefined
-							? "Next: add new servers with -server and -retry-join."
-							: "Next: run disco cluster remove NODE for each lost server, then disco cluster token create server for new ones.",
+						`This server's previous data is in ${recovered.copy}; remove that directory once everything works.`,
+						nextStep,
 					];
 		io.stdout(`${lines.join("\n")}\n`);
 

@@ -53,8 +53,8 @@ datacenter dc2 with all its agents.`,
 });
 
 /**
- * Retries, because the request may pass through the server that it removes, whose connections close before the response
- * arrives.
+ * Removes an agent, and retries after a 500 response. The request may pass through the very server that it removes,
+ * whose connections then close before the response arrives.
  */
 async function removeAgent({ membership }: Client, node: string): Promise<void> {
 	for (let attempt = 1; ; attempt++) {
@@ -68,8 +68,8 @@ async function removeAgent({ membership }: Client, node: string): Promise<void> 
 }
 
 /**
- * Makes balancers forget the machine's certificate. Otherwise, an agent that still has the gossip key could bring its
- * node back onto the mTLS link.
+ * Deletes the certificate with which the node's balancer authenticates on the mTLS link. Otherwise, a removed agent
+ * that still has the gossip key could register its node again and regain access to the link.
  */
 async function closeLink({ kv }: Client, node: string, io: CommandIo): Promise<void> {
 	const key = routeKeys.links + node;
@@ -82,12 +82,13 @@ async function closeLink({ kv }: Client, node: string, io: CommandIo): Promise<v
 	}
 }
 
+/** Releases the internal names that point to the node's containers, so that other containers can take them over. */
 async function releaseNames(client: Client, node: string, io: CommandIo): Promise<void> {
 	try {
 		await releasePrimaries(client, (each) => each === node);
 	} catch (error) {
 		io.stderr(
-			`Failed to free the internal names of the node's containers: ${errorMessage(error)}. Use disco routes move\n`,
+			`Failed to free the internal names of the node's containers: ${errorMessage(error)}. Run disco routes move to reassign them\n`,
 		);
 	}
 }
@@ -96,7 +97,9 @@ async function releaseNames(client: Client, node: string, io: CommandIo): Promis
 async function deleteLoginToken({ acl }: Client, node: string, io: CommandIo): Promise<void> {
 	const description = loginTokenDescription(node);
 	const warn = (reason: string) =>
-		io.stderr(`If there is a "${description}", it is still valid: ${reason}. Remove it with disco acl token delete\n`);
+		io.stderr(
+			`Did not delete the token "${description}": ${reason}. If that token exists, it is still valid; remove it with disco acl token delete\n`,
+		);
 
 	try {
 		const { value: tokens } = await acl.tokens();
@@ -115,7 +118,10 @@ async function deleteLoginToken({ acl }: Client, node: string, io: CommandIo): P
 async function forceOut({ agent }: Client, node: string): Promise<void> {
 	const wan = node.startsWith("*.");
 	const members = wan ? (await agent.members({ wan })).map(({ Name: name }) => name) : [node];
-	for (const name of members.filter((each) => !wan || each.endsWith(node.slice(1)))) {
+
+	// In the WAN pool, members are named NODE.DATACENTER.
+	const leaving = wan ? members.filter((each) => each.endsWith(node.slice(1))) : members;
+	for (const name of leaving) {
 		await agent.forceLeave(name, { prune: true, wan }).catch((error: unknown) => {
 			// An agent that never started, or that left long ago, is not in the pool.
 			if (!errorMessage(error).includes("No node found")) throw error;
@@ -128,7 +134,7 @@ async function replaceKey(client: Client, node: string, io: CommandIo): Promise<
 		const sentByGossip = await replaceGossipKey(client);
 		if (sentByGossip === undefined) return;
 		io.stderr(
-			`${sentByGossip} If "${node}" still runs, it may know the key: stop it, then run disco cluster rotate gossip\n`,
+			`${sentByGossip} If "${node}" still runs, it may know the new key: stop that agent, then run disco cluster rotate gossip\n`,
 		);
 	} catch (error) {
 		io.stderr(
@@ -140,7 +146,7 @@ async function replaceKey(client: Client, node: string, io: CommandIo): Promise<
 async function warnAboutCa({ membership }: Client, node: string, io: CommandIo): Promise<void> {
 	if (!(await membership.agents()).some((each) => each.Node === node && each.Kind === "server")) return;
 	io.stderr(
-		`"${node}" was a server, and has the key that signs certificates. If its data may be compromised, run disco cluster rotate ca -now\n`,
+		`"${node}" was a server, so it has the CA's private key. If its data may be compromised, run disco cluster rotate ca -now\n`,
 	);
 }
 
@@ -152,7 +158,7 @@ async function warnAboutToken({ membership }: Client, node: string, io: CommandI
 	for (const { ID: id, UsesLeft: usesLeft, Expires: expires } of await membership.joinTokens()) {
 		if (!used.has(id) || usesLeft === 0 || Date.parse(expires) < nodeClock.nowMs()) continue;
 		io.stderr(
-			`The join token ${id}, which admitted "${node}", can admit ${usesLeft} more. If others may know it, run disco cluster token revoke ${id}\n`,
+			`The join token ${id}, which admitted "${node}", can still admit ${usesLeft} more ${usesLeft === 1 ? "agent" : "agents"}. If others may know the token, run disco cluster token revoke ${id}\n`,
 		);
 	}
 }

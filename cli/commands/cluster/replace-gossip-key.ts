@@ -5,21 +5,31 @@ import { pause } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 
+/** How often to check whether all agents have the new key. */
 const pollsMax = 30;
-/** A busy agent may reply too late, and one that has just failed still counts as a member for a few seconds. */
+/**
+ * A keyring request is retried, because a busy agent may reply too late, and an agent that has just failed still counts
+ * as a member for a few seconds.
+ */
 const attemptsMax = 6;
 const pauseMs = 1_000;
 const namesMax = 5;
-/** Matches the `build` tag of agents that can fetch a key. Since 0.2.0, the tag contains disco's own version. */
+const aliveStatus = 1;
+/**
+ * Matches the `build` tag of agents that can fetch a key from a server, which is possible since disco 0.2.0. Only these
+ * agents include disco's own version in the tag.
+ */
 const fetchingBuild = /^[^:]+:\d[^:]*:disco$/;
 
 /**
- * Installs a new key on every agent, makes it the primary key, and removes the others. Stops before any step that would
+ * Installs a new key on every agent, makes it the primary key, and removes the others. Fails before any step that would
  * cut an agent off.
  *
- * The agents fetch the key from a server, so that a removed agent that is still running cannot read it. The key is sent
- * by gossip only with `byGossip`, or if the cluster or a member's version does not support fetching; the result is then
- * a sentence that explains why. An error never causes this fallback.
+ * Normally the agents fetch the key from a server, so that a removed agent that is still running cannot read it. The
+ * key is sent by gossip only if `byGossip` is set, or if the cluster or a member's version does not support fetching.
+ * An error never causes this fallback.
+ *
+ * Returns a notice for the user if the key was sent by gossip, and otherwise undefined.
  */
 export async function replaceGossipKey(client: Client, { byGossip = false } = {}): Promise<string | undefined> {
 	const { operator, membership } = client;
@@ -27,7 +37,8 @@ export async function replaceGossipKey(client: Client, { byGossip = false } = {}
 
 	const ownKey = randomBytes(32).toString("base64");
 	const key = await withRetries(async () => {
-		// Each attempt needs a new key, because only the server that created a key has it, and the leader may have changed.
+		// Unless the key is sent by gossip, the leader creates it and returns only a reference. Each attempt requests a new
+		// key, because only the server that created a key has it, and the leader may have changed.
 		const next = reason === undefined ? (await membership.createGossipKey()).Reference : ownKey;
 		await operator.installKey(next);
 		return next;
@@ -50,23 +61,26 @@ export async function replaceGossipKey(client: Client, { byGossip = false } = {}
 async function reasonForGossip({ agent, catalog, membership }: Client): Promise<string | undefined> {
 	const { Config: config } = await agent.self();
 	const members = [...(await agent.members()), ...(config.Server ? await agent.members({ wan: true }) : [])];
-	const olderMembers = members.filter(({ Status, Tags }) => Status === 1 && !fetchingBuild.test(Tags["build"] ?? ""));
+	const olderMembers = members.filter(
+		({ Status, Tags }) => Status === aliveStatus && !fetchingBuild.test(Tags["build"] ?? ""),
+	);
 
 	const localAgents = await membership.agents().catch((error: unknown) => {
 		if (isHttpStatus(error, 404)) return undefined;
-		// Older servers do not support the request.
+		// Older servers do not support this request, so an error is expected if there is one. Servers have the role
+		// "consul".
 		if (olderMembers.some(({ Tags }) => Tags["role"] === "consul")) return [];
 		throw error;
 	});
 	if (localAgents === undefined) return "this cluster was not created with disco cluster init";
 
 	const others = (await catalog.datacenters()).filter((datacenter) => datacenter !== config.Datacenter);
-	// Keys are replaced in all datacenters, but gossip shows only their servers. An error can be ignored here, because an
-	// unreachable datacenter makes the rotation itself fail.
+	// The key is replaced in all datacenters, but gossip shows only the servers of the other ones, so query their lists
+	// of agents. An error can be ignored here, because an unreachable datacenter makes the rotation itself fail.
 	const lists = await Promise.all(others.map((datacenter) => membership.agents({ datacenter }).catch(() => [])));
 	const remoteAgents = lists.flat();
 
-	// A removed agent can claim any version.
+	// Ignore removed agents. Otherwise, one could claim an old version in order to receive the key by gossip.
 	const removed = new Set([...localAgents, ...remoteAgents].filter(({ Removed }) => Removed).map(({ ID }) => ID));
 	const older = [
 		...olderMembers.filter(({ Tags }) => !removed.has(Tags["id"] ?? "")).map(({ Name }) => Name),
@@ -93,6 +107,7 @@ async function withRetries<Result>(request: () => Promise<Result>): Promise<Resu
 	}
 }
 
+/** Waits until every agent has installed the key (`Keys`), or uses it as its primary key (`PrimaryKeys`). */
 async function waitForAllAgents(
 	operator: Client["operator"],
 	key: string,
@@ -113,7 +128,7 @@ async function waitForAllAgents(
 	}
 }
 
-/** Returns whether a key in a list is the wanted one, which may be given by its reference. */
+/** Returns whether a key from a keyring equals `keyOrReference`, which is either a key or a reference to one. */
 function isSameKey(listed: string, wanted: string): boolean {
 	return listed === wanted || Buffer.from(keyReference(Buffer.from(listed, "base64"))).toString("base64") === wanted;
 }

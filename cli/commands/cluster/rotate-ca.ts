@@ -65,6 +65,8 @@ async function untilReady({ membership }: Client): Promise<ClusterAuthority> {
 
 		const { Step: step, Waiting: waiting, Now: isUrgent } = status;
 		if (step === "none") return status;
+
+		// Without -now, the old CA stays until the offline agents return, which may take indefinitely.
 		const waitsOnlyForOffline =
 			step === "renew" && !isUrgent && waiting.length > 0 && !waiting.some((each) => each.Reachable);
 		if (waitsOnlyForOffline) return status;
@@ -73,7 +75,7 @@ async function untilReady({ membership }: Client): Promise<ClusterAuthority> {
 		const names = waiting.map((each) => each.Node).join(", ");
 		throw new DiscoError(
 			"AUTHORITY_NOT_EVERYWHERE",
-			`some agents are not ready: ${names}; see their logs. The old CA still works, and the rotation continues in the background; disco cluster status shows its progress`,
+			`some agents are not ready: ${names}; see their logs. The old CA still works, and the rotation continues in the background; run disco cluster status to see its progress`,
 		);
 	}
 }

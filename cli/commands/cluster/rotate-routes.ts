@@ -11,7 +11,7 @@ import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { defaultKeyFiles } from "../routes/key-files.ts";
 
-/** An agent that fails to fetch the secret retries within 90 seconds. */
+/** How long to wait for the local agent to fetch the new secret. After a failure, it retries within 90 seconds. */
 const fetchMsMax = 120_000;
 const pollMs = 200;
 
@@ -42,7 +42,7 @@ and imported certificates. Sites keep their certificates until new ones arrive w
 				random: nodeRandom,
 				keyFile,
 				force: values.force === true,
-				// Overwriting keeps the file's owner, and works if it is a bind mount.
+				// A file that no agent manages is overwritten in place, which keeps its owner and also works for a bind mount.
 				distribute: (key) =>
 					isShared ? sendToAgents(key, keyFile, client) : writeFile(keyFile, `${key}\n`, { flush: true }),
 			}),
@@ -64,11 +64,13 @@ function findKeyFile(paths: readonly string[]): Promise<string> {
 	);
 }
 
+/** Returns whether the file is the copy of the secret that an agent keeps up to date in its data directory. */
 function belongsToAgent(keyFile: string): boolean {
 	const dataDir = dirname(dirname(keyFile));
 	return routesKeyPath(dataDir) === keyFile && readIdentity(dataDir)?.routesKey !== undefined;
 }
 
+/** Stores the new secret on the servers, and waits until this machine's agent has written it to `keyFile`. */
 async function sendToAgents(key: string, keyFile: string, { membership }: Client): Promise<void> {
 	await membership.replaceRoutesKey(key);
 
@@ -87,10 +89,14 @@ async function sendToAgents(key: string, keyFile: string, { membership }: Client
 function formatSummary({ subjects, hasImports, hasLocalCa }: Rotation): string {
 	const lines: string[] = [];
 	if (hasLocalCa)
-		lines.push("Replaced the local CA. On your clients, replace the old one with the output of disco routes ca.");
-	if (subjects.length > 0)
-		lines.push(`Certificates to renew with new keys: ${subjects.length}. disco routes shows those that have to wait.`);
-	if (hasImports) lines.push("Hosts with imported certificates now order their own.");
+		lines.push(
+			"Replaced the local CA. On your clients, replace the old CA certificate with the output of disco routes ca.",
+		);
+	if (subjects.length > 0) {
+		const certificates = `${subjects.length} ${subjects.length === 1 ? "certificate" : "certificates"}`;
+		lines.push(`${certificates} will be renewed with new keys. Run disco routes to see which renewals have to wait.`);
+	}
+	if (hasImports) lines.push("Hosts that used imported certificates will now order new ones.");
 
 	lines.push("Old certificates are not revoked. Replace your own certificate files and DNS credentials yourself.");
 	return `${lines.join("\n")}\n`;

@@ -15,7 +15,9 @@ server when they start again.`,
 		const byGossip = values["by-gossip"] === true;
 		const sentByGossip = await withClient(values, io, (client) => replaceGossipKey(client, { byGossip }));
 		if (sentByGossip !== undefined)
-			io.stderr(`${sentByGossip} An agent that was removed but still runs may know it: stop it, and run this again.\n`);
+			io.stderr(
+				`${sentByGossip} A removed agent that is still running may know the new key: stop that agent, then run this command again.\n`,
+			);
 		io.stdout("Every agent uses the new key.\n");
 		return 0;
 	},

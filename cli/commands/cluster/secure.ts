@@ -13,7 +13,7 @@ import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 import { writeProfile } from "../profile.ts";
 import { describeRecentDenials } from "./recent-denials.ts";
 
-/** How long the command waits for agents that move to the new stage automatically. */
+/** How long the command waits for the agents to switch to a new stage, which they do automatically. */
 const movingMsMax = 60_000;
 const pauseMs = 500;
 const pemBytesMax = 1024 * 1024;
@@ -25,7 +25,7 @@ const stageDescriptions: Readonly<Record<ClusterStage, string>> = {
 	used: "Agents encrypt everything that they send, and still accept what is not encrypted.",
 	required: "Agents accept only what is encrypted.",
 	counted:
-		"Access control is on, but denies only requests about access control itself. It counts what it would deny: disco acl suggest prints policies for it.",
+		"Access control is on, but denies only requests about access control itself. It counts the other requests that it would deny; run disco acl suggest to get policies that allow them.",
 	enforced: "Access control denies by default. The cluster is secure.",
 };
 
@@ -58,6 +58,7 @@ leader. Later calls print the current stage, and which agents are not ready for 
 		if (next && back) throw new DiscoError("ARGUMENT_INVALID", "-next and -back cannot be combined");
 
 		const report = await withClient(values, io, async (client) => {
+			// Without -next or -back, report the current stage, or begin the first one.
 			if (!next && !back) return (await readStage(client)) ?? beginSecuring(client, values, io);
 			if (next && !force) {
 				await waitUntilSettled(client);
@@ -108,7 +109,8 @@ async function beginSecuring(
 	try {
 		await client.membership.secure({ ManagementToken: token, ...ca });
 	} catch (error) {
-		// Undo the profile only after a clear rejection. After any other error, the CA may still get stored.
+		// Restore the previous profile only after a definite rejection. After any other error, the CA may still get stored,
+		// and the new token would then be needed.
 		const isRefused = isHttpStatus(error, 409) || isHttpStatus(error, 400) || isHttpStatus(error, 403);
 		if (isRefused && previous !== undefined) await writeProfile(io.env, previous);
 		else if (isRefused) await rm(path, { force: true });
@@ -133,7 +135,7 @@ async function requireNoRefusals({ membership, acl }: Client): Promise<void> {
 		"STAGE_REFUSED",
 		`access control would deny requests that programs still make:
   ${lines.join("\n  ")}
-disco acl suggest prints policies for them. The next stage can begin once the tokens have these policies, or after 6 minutes without such a request; -force begins it now`,
+Run disco acl suggest to get policies that allow them. The next stage can begin once the tokens have these policies, or after 6 minutes without such a request; use -force to begin it now`,
 	);
 }
 
@@ -155,6 +157,7 @@ function formatReport({ Stage: stage, Agents: agents }: ClusterStageReport): str
 		const rows = unready.map(({ Node: node, Lacks: lacks }) => [node, lacks]);
 		return `${head}\nNot ready for the next stage:\n${columns([["Node", "Reason"], ...rows])}`;
 	}
-	if (stage === "counted") return `${head}Let it count for at least 6 minutes, then run: disco cluster secure -next\n`;
-	return stage === "enforced" ? head : `${head}All agents are ready: disco cluster secure -next\n`;
+	if (stage === "counted")
+		return `${head}Wait at least 6 minutes while requests are counted, then run: disco cluster secure -next\n`;
+	return stage === "enforced" ? head : `${head}All agents are ready. To continue, run: disco cluster secure -next\n`;
 }

@@ -5,10 +5,13 @@ import { columns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 import { formatCaProgress } from "./ca-progress.ts";
 
+/** The status code of a gossip member that is alive. */
+const aliveStatus = 1;
+
 export const status = simpleCommand({
 	usage: "[options]",
 	about:
-		"Print the agents of the cluster, when their certificates expire, and the progress of a CA rotation. Agents renew their certificates after 30 of 90 days.",
+		"Print the agents of the cluster, when their certificates expire, and the progress of a CA rotation. Certificates are valid for 90 days, and agents renew them after 30.",
 	flags: { ...formatFlags, ...clientFlags },
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
@@ -25,15 +28,16 @@ export const status = simpleCommand({
 			}),
 		);
 
-		const statesByNode = new Map(
-			members.map(({ Name: name, Status: code }) => [name, code === 1 ? "alive" : "not reachable"]),
-		);
-		const isUnknownDatacenter = ({ Kind: kind }: AdmittedAgent) => kind === "datacenter" && wanMembers.length === 0;
-		// A datacenter has a single entry, and is reachable if any of its servers is.
+		const describeStatusCode = (code: number) => (code === aliveStatus ? "alive" : "not reachable");
+		const statesByNode = new Map(members.map(({ Name: name, Status: code }) => [name, describeStatusCode(code)]));
+
+		// Another datacenter has a single entry, `*.NAME`, and is alive if any of its servers is.
 		for (const { Status: code, Tags: tags } of wanMembers) {
 			const entry = `*.${tags["dc"]}`;
-			if (code === 1 || !statesByNode.has(entry)) statesByNode.set(entry, code === 1 ? "alive" : "not reachable");
+			if (code === aliveStatus || !statesByNode.has(entry)) statesByNode.set(entry, describeStatusCode(code));
 		}
+
+		const isUnknownDatacenter = ({ Kind: kind }: AdmittedAgent) => kind === "datacenter" && wanMembers.length === 0;
 
 		const describeState = (each: AdmittedAgent) => {
 			if (each.Removed) return "removed";
@@ -57,7 +61,7 @@ export const status = simpleCommand({
 
 		if (stage !== undefined)
 			io.stdout(
-				`\nThis cluster is not secure yet. It is in stage "${stage}"; disco cluster secure shows the next step.\n`,
+				`\nThis cluster is not secure yet. It is in stage "${stage}"; run disco cluster secure to see the next step.\n`,
 			);
 		const progress = formatCaProgress(authority);
 		if (progress !== "") io.stdout(`\n${progress}`);

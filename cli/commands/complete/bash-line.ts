@@ -4,8 +4,8 @@
  */
 
 /**
- * Splits an unfinished line into words without quotes. The last word may be empty. `quote` is the quotation mark that
- * is still open.
+ * Splits an unfinished line into words, and removes their quoting. The last word may be empty. `quote` is the quotation
+ * mark that is still open at the end of the line, or an empty string.
  */
 export function splitLine(line: string): { readonly words: readonly string[]; readonly quote: string } {
 	const words: string[] = [];
@@ -20,11 +20,13 @@ export function splitLine(line: string): { readonly words: readonly string[]; re
 			continue;
 		}
 
+		// Outside of quotes, a backslash escapes any character. Inside double quotes, it escapes only a few.
+		const isEscape = char === "\\" && (quote === "" || (quote === '"' && /["$`\\]/.test(line.charAt(at + 1))));
+
 		word ??= "";
 		if (char === quote) quote = "";
 		else if (quote === "" && (char === "'" || char === '"')) quote = char;
-		else if (char === "\\" && (quote === "" || (quote === '"' && /["$`\\]/.test(line.charAt(at + 1)))))
-			word += line.charAt(++at);
+		else if (isEscape) word += line.charAt(++at);
 		else word += char;
 	}
 
@@ -32,17 +34,21 @@ export function splitLine(line: string): { readonly words: readonly string[]; re
 }
 
 /**
- * Returns the texts that bash substitutes for `word`, the end of `line`. `word` is only part of the last word if that
- * contains `=`, `:` or an open quotation mark.
+ * Converts completions into the escaped texts that bash inserts in place of `word`, which is the end of `line`.
+ *
+ * Bash also breaks words at `=`, `:` and an open quotation mark, so `word` may be only the end of the last argument.
+ * For `-service=we`, it is `we`, and the completion `-service=web` becomes `web`.
  */
 export function bashReplacements(found: readonly string[], line: string, word: string): readonly string[] {
 	const { words, quote } = splitLine(line.slice(0, line.length - word.length));
 	const keptLength = words.at(-1)?.length ?? 0;
+
 	return found.flatMap((each) => {
 		const text = each.slice(keptLength);
 		if (quote === "") return text.replace(/[^\w@%+=:,./\u0080-\uffff-]/g, "\\$&");
-		// These characters cannot be escaped inside the open quotation marks.
-		if (quote === "'" ? text.includes("'") : /[!"]/.test(text)) return [];
-		return quote === "'" ? text : text.replace(/[$`\\]/g, "\\$&");
+
+		// Skip a completion with a character that cannot be escaped inside the open quotation marks.
+		if (quote === "'") return text.includes("'") ? [] : text;
+		return /[!"]/.test(text) ? [] : text.replace(/[$`\\]/g, "\\$&");
 	});
 }

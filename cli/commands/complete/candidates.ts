@@ -1,7 +1,7 @@
 import type { FlagSpecs } from "../../../lib/options/flags.ts";
 import type { Command, CommandEntry } from "../../command.ts";
 
-/** The kinds of names that an agent can list. An `id` is the ID of one of the agent's own services. */
+/** The kinds of names that can be completed: service names, the IDs of the local agent's services, and KV keys. */
 export type NameKind = "service" | "id" | "key";
 
 /** Returns the names of one kind. `options` contains the values of the options on the command line. */
@@ -11,7 +11,10 @@ export type LookUp = (
 	options: Readonly<Record<string, string>>,
 ) => Promise<readonly string[]>;
 
-/** The kinds of names in the arguments of commands (by position) and in the values of their options. */
+/**
+ * The kind of name that each command expects. A number is the position of an argument, and `-NAME` is the value of an
+ * option.
+ */
 const nameKinds: Readonly<Record<string, Readonly<Record<string, NameKind>>>> = {
 	connect: { "-service": "service" },
 	dns: { 0: "service" },
@@ -37,8 +40,8 @@ const nameKinds: Readonly<Record<string, Readonly<Record<string, NameKind>>>> = 
 };
 
 /**
- * Returns the completions of the last, unfinished word: subcommands, options, or names from `lookUp`. Returns none if
- * something else is expected; the shell then offers files.
+ * Returns the completions of the last, unfinished word: subcommands, options, or names from `lookUp`. Returns an empty
+ * list if something else is expected; the shell then offers files.
  */
 export async function findCompletions(
 	words: readonly string[],
@@ -47,7 +50,8 @@ export async function findCompletions(
 ): Promise<readonly string[]> {
 	const partialWord = words.at(-1) ?? "";
 	// `disco help kv get` has the same subcommands as `disco kv get`.
-	const before = words.slice(words[0] === "help" && words.length > 1 ? 1 : 0, -1);
+	const isHelp = words[0] === "help" && words.length > 1;
+	const before = words.slice(isHelp ? 1 : 0, -1);
 	const { path, command, rest } = await findCommand(before, commands);
 	const flags = command.flags ?? {};
 	const { options, argumentCount, waiting, isEnded } = readWords(rest, flags);
@@ -64,7 +68,10 @@ export async function findCompletions(
 	const matching = (all: readonly string[], start = partialWord) =>
 		[...new Set(all)].filter((each) => each.startsWith(start));
 
+	// The word is the value of the preceding option, as in `-service we`.
 	if (waiting !== undefined) return matching(await lookUpNames(`-${waiting}`));
+
+	// The word is an option with its value, as in `-service=we`, or the start of an option's name.
 	if (partialWord.startsWith("-") && !isEnded) {
 		const [prefix, name] = /^--?([^=]+)=/.exec(partialWord) ?? [];
 		if (prefix !== undefined) return matching(await lookUpNames(`-${name}`, prefix));
@@ -97,8 +104,8 @@ async function findCommand(words: readonly string[], commands: Readonly<Record<s
 }
 
 /**
- * Parses an unfinished command line, which `parseFlags` would reject. `waiting` is the option whose value comes next,
- * and `isEnded` is true after `--`.
+ * Parses an unfinished command line, which `parseFlags` would reject. `pendingOption` is the option whose value comes
+ * next, and `isAfterOptions` is true after `--`.
  */
 function readWords(words: readonly string[], flags: FlagSpecs) {
 	const options: Record<string, string> = {};

@@ -7,22 +7,26 @@ import { findCompletions, type LookUp } from "./candidates.ts";
 const readOptions = { timeoutMs: 500, consistency: "stale" } as const;
 
 /**
- * Creates the command that prints the completions of the last word, one per line. The scripts run it as
- * `complete -names -- WORDS`, or as `complete -bash` with the line in the environment. Without either option it omits
- * the names of services and keys, because the bash script of disco 0.2.0 would evaluate them.
+ * Creates the hidden `complete` command, which prints the completions of the last word, one per line. The zsh and fish
+ * scripts run it as `complete -names -- WORDS`, and the bash script as `complete -bash` with the line in the
+ * environment.
+ *
+ * A call without either option may come from the bash script of disco 0.2.0, which evaluates the output as shell code.
+ * In that case, the names of services and keys are omitted, because other people choose them.
  */
 export function completeFor(commands: Readonly<Record<string, CommandEntry>>): Command {
 	const complete = async ([mode, ...rest]: readonly string[], io: CommandIo) => {
 		if (mode === "-names") return findCompletions(rest.slice(1), commands, agentNames(io));
-		if (mode !== "-bash")
-			return findCompletions(mode === "--" ? rest : [mode ?? "", ...rest], commands, async () => []);
+
+		if (mode !== "-bash") {
+			const words = mode === "--" ? rest : [mode ?? "", ...rest];
+			const noNames = async () => [];
+			return findCompletions(words, commands, noNames);
+		}
 
 		const { DISCO_LINE: line = "", DISCO_WORD: word = "" } = io.env;
-		return bashReplacements(
-			await findCompletions(splitLine(line).words.slice(1), commands, agentNames(io)),
-			line,
-			word,
-		);
+		const completions = await findCompletions(splitLine(line).words.slice(1), commands, agentNames(io));
+		return bashReplacements(completions, line, word);
 	};
 
 	return {
@@ -34,8 +38,8 @@ export function completeFor(commands: Readonly<Record<string, CommandEntry>>): C
 }
 
 /**
- * Looks up names on the agent that the command itself would use. A failure yields no names, because an error message
- * would garble the line.
+ * Returns a function that looks up names on the agent that the command being typed would use. After a failure it
+ * returns no names, because an error message would garble the user's command line.
  */
 function agentNames(io: CommandIo): LookUp {
 	return async (kind, begun, options) => {
@@ -43,7 +47,8 @@ function agentNames(io: CommandIo): LookUp {
 		return withClient(options, io, async ({ agent, catalog, kv }): Promise<readonly string[]> => {
 			if (kind === "key") return (await kv.keys(begun, { ...readOptions, separator: "/" })).value;
 			if (kind === "service") return Object.keys((await catalog.services(readOptions)).value);
-			// This agent does not know the IDs of another node.
+
+			// With -node, the command refers to another node's services, whose IDs this agent does not know.
 			return options["node"] === undefined
 				? Object.keys(await agent.services({ timeoutMs: readOptions.timeoutMs }))
 				: [];

@@ -2,9 +2,9 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 
 /**
- * The completion scripts. They run `disco complete` with the words so far. If that prints nothing, the shell offers
- * files. No script evaluates the output, because other people choose the names of services and keys. A word that ends
- * with a slash gets no space.
+ * The completion scripts, by shell. Each one runs `disco complete` with the words typed so far, and offers files if
+ * that prints nothing. No script evaluates the output, because other people choose the names of services and keys. No
+ * space is appended to a completion that ends with a slash, so that the user can continue with the rest of the key.
  */
 const scripts: Readonly<Record<string, string>> = {
 	bash: `_disco() {
@@ -56,7 +56,8 @@ and install.sh already install it.
 		requireArguments(rest, 1, 1, "bash, zsh or fish");
 		const shell = rest[0] ?? "";
 		const script = Object.hasOwn(scripts, shell) ? scripts[shell] : undefined;
-		if (script === undefined) throw new DiscoError("ARGUMENT_INVALID", `"${shell}" is not bash, zsh or fish`);
+		if (script === undefined)
+			throw new DiscoError("ARGUMENT_INVALID", `unsupported shell "${shell}"; expected bash, zsh or fish`);
 		io.stdout(script);
 		return 0;
 	},

@@ -6,7 +6,7 @@ export interface Target {
 	readonly id: string;
 	readonly host: string;
 	readonly port: number;
-	/** 1 or more: an instance of weight 2 gets twice the connections of one of weight 1. */
+	/** At least 1. An instance with weight 2 gets twice as many connections as one with weight 1. */
 	readonly weight: number;
 }
 
@@ -19,7 +19,9 @@ export interface Balancer {
 	 * random. An instance that was recently unreachable is chosen only if no other is left.
 	 */
 	choose(tried: ReadonlySet<string>): Target | undefined;
+	/** Counts a new connection to an instance. */
 	opened(id: string): void;
+	/** Stops counting a connection that has closed. */
 	closed(id: string): void;
 	/** Marks an instance that could not be reached; it is avoided for a while. */
 	failed(id: string): void;
@@ -30,14 +32,12 @@ const avoidMs = 5_000;
 
 /**
  * Returns the instances that may receive connections: those whose checks all pass or, if there are none, those with
- * warnings. Draining and maintenance are critical checks, so such instances get no new connections. Pure.
+ * warnings. Draining and maintenance are critical checks, so such instances get no new connections.
  */
 export function selectTargets(entries: readonly ServiceEntry[]): readonly Target[] {
 	const withStatus = (wanted: "passing" | "warning") =>
 		entries.flatMap(({ Node, Service, Checks }) => {
-			const statuses = Checks.map(({ Status }) => Status);
-			const worst = statuses.includes("critical") ? "critical" : statuses.includes("warning") ? "warning" : "passing";
-			if (worst !== wanted) return [];
+			if (worstStatus(Checks) !== wanted) return [];
 
 			const weight = wanted === "passing" ? Service.Weights?.Passing : Service.Weights?.Warning;
 			return {
@@ -50,6 +50,12 @@ export function selectTargets(entries: readonly ServiceEntry[]): readonly Target
 
 	const passing = withStatus("passing");
 	return passing.length > 0 ? passing : withStatus("warning");
+}
+
+function worstStatus(checks: ServiceEntry["Checks"]): "critical" | "warning" | "passing" {
+	const statuses = checks.map(({ Status }) => Status);
+	if (statuses.includes("critical")) return "critical";
+	return statuses.includes("warning") ? "warning" : "passing";
 }
 
 export function createBalancer(nowMs: () => number, random: () => number): Balancer {
@@ -69,6 +75,7 @@ export function createBalancer(nowMs: () => number, random: () => number): Balan
 			const reachable = untried.filter(({ id }) => (avoidedUntilMs.get(id) ?? 0) <= nowMs());
 			const candidates = reachable.length > 0 ? reachable : untried;
 
+			// Include the new connection in each load, so that weights also matter while all instances are idle.
 			const loads = candidates.map(({ id, weight }) => ((open.get(id) ?? 0) + 1) / weight);
 			const least = Math.min(...loads);
 			const leastLoaded = candidates.filter((_, index) => loads[index] === least);

@@ -5,7 +5,7 @@ import type { Balancer, Target } from "./balancer.ts";
 export interface ProxyOptions {
 	readonly listen: { readonly host: string; readonly port: number };
 	readonly balancer: Balancer;
-	/** Additional connections are closed immediately. */
+	/** The maximum number of open connections. Additional ones are closed immediately. */
 	readonly connectionsMax: number;
 	/** Timeout for one attempt to connect to an instance. */
 	readonly connectTimeoutMs: number;
@@ -19,8 +19,8 @@ export interface PortProxy {
 	/** The number of open connections. */
 	readonly count: number;
 	/**
-	 * Stops accepting connections. Open ones may continue for `graceMs` or until `hurry` is aborted, and are then closed.
-	 * May be called several times.
+	 * Stops accepting connections. Open ones may continue for `graceMs` or until `skipGrace` is aborted, and are then
+	 * closed. May be called several times.
 	 */
 	close(graceMs: number, hurry?: AbortSignal): Promise<void>;
 }
@@ -28,8 +28,8 @@ export interface PortProxy {
 /** Number of instances to try for one connection. */
 const attemptsMax = 3;
 /**
- * Limits the bytes that are buffered for a slow reader, per direction. Node's streams stop reading at this limit, and
- * one more chunk of up to 64 KiB may follow. The rest waits in the sender.
+ * Limits the bytes that are buffered for a slow reader, per direction. Node's streams stop reading at this limit,
+ * although one more chunk of up to 64 KiB may follow. TCP flow control then makes the sender wait.
  */
 const bufferedBytesMax = 64 * 1024;
 
@@ -37,7 +37,8 @@ const bufferedBytesMax = 64 * 1024;
 export async function startProxy(options: ProxyOptions): Promise<PortProxy> {
 	const open = new Set<Socket>();
 	const server = createServer(
-		// Read from the client only when an instance is connected. The two directions end independently.
+		// `pauseOnConnect` delays reading from the client until an instance is connected. `allowHalfOpen` lets each
+		// direction end independently.
 		{ allowHalfOpen: true, pauseOnConnect: true, noDelay: true, keepAlive: true, highWaterMark: bufferedBytesMax },
 		(client) => {
 			client.on("error", () => client.destroy());
@@ -79,6 +80,7 @@ export async function startProxy(options: ProxyOptions): Promise<PortProxy> {
 	};
 }
 
+/** Forwards a client's connection to an instance, and tries other instances if that one cannot be reached. */
 async function serve(client: Socket, options: ProxyOptions): Promise<void> {
 	const { balancer, connectTimeoutMs, onRefused } = options;
 	const tried = new Set<string>();
@@ -132,8 +134,9 @@ function pipeBothWays(client: Socket, upstream: Socket): void {
 	] as const) {
 		from.on("error", () => to.resetAndDestroy());
 		from.on("close", () => {
-			// After a regular end, the last bytes may still be on their way to the other side.
-			if (!(from.readableEnded && from.writableFinished)) to.destroy();
+			// After a clean shutdown, `to` may still have buffered bytes to send, so it must not be destroyed.
+			const endedCleanly = from.readableEnded && from.writableFinished;
+			if (!endedCleanly) to.destroy();
 		});
 	}
 

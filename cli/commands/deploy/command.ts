@@ -15,7 +15,7 @@ export const projectFlags = {
 	H: {
 		kind: "list",
 		aliases: ["host"],
-		usage: "Docker host, such as ssh://m2; can be repeated (default: Docker's own)",
+		usage: "Docker host, such as ssh://m2; can be repeated (default: the host that the docker command uses)",
 		placeholder: "host",
 	},
 	"env-file": {
@@ -26,6 +26,7 @@ export const projectFlags = {
 	profile: { kind: "list", usage: "Compose profile to enable; can be repeated", placeholder: "name" },
 } as const;
 
+/** The options of `disco deploy` and `disco rollback` that control how the deployment runs. */
 export const runFlags = {
 	"allow-new-mounts": { kind: "bool", usage: "Allow a writable mount to switch to another directory or volume" },
 	timeout: { kind: "duration", usage: "Time for a new container to listen and pass its checks (default: 1m)" },
@@ -35,18 +36,21 @@ export const runFlags = {
 } as const;
 
 type Values = ParsedFlags<typeof projectFlags & typeof runFlags>["values"];
+/** What to run, and any options that only this command has. */
 type Task = Pick<DeployOptions, "task" | "services"> & Partial<DeployOptions>;
 
 /** Checks the shared options, runs a task, and returns its exit code. */
 export async function runTask(task: Task, values: Values, io: CommandIo): Promise<number> {
 	const { f: files = [], H: hosts = [], "env-file": envFiles = [], profile: profiles = [], timeout = 60_000 } = values;
 
+	// Without -http-addr, the agent in each host's disco container is used, so the other client options would be ignored.
 	const hasAgent = values["http-addr"] !== undefined;
 	const unused = Object.keys(clientFlags).find((name) => name in values && !hasAgent);
 	if (unused !== undefined) throw invalid(`-${unused} needs -http-addr`);
-	if (hasAgent && hosts.length > 1) throw invalid("-http-addr names the agent of one host, so specify only one -H");
+	if (hasAgent && hosts.length > 1)
+		throw invalid("-http-addr cannot be combined with several -H options, because an agent belongs to one host");
 	if ([...hosts, ...files, values.p].includes("")) throw invalid("-H, -f and -p must not be empty");
-	if (files.includes("-")) throw invalid("-f needs a file, because Compose reads it several times");
+	if (files.includes("-")) throw invalid("-f cannot be standard input, because Compose reads the file several times");
 	if (timeout <= 0) throw invalid("-timeout must be positive");
 
 	const composeOptions = [
@@ -55,13 +59,26 @@ export async function runTask(task: Task, values: Values, io: CommandIo): Promis
 		...profiles.map((profile) => `--profile=${profile}`),
 		...(values.p === undefined ? [] : [`--project-name=${values.p}`]),
 	];
+
+	const taskDefaults = {
+		build: false,
+		pull: false,
+		forcesRecreation: false,
+		removesOrphans: false,
+		skipsDependencies: false,
+	};
 	const options = {
-		...{ files, envFiles, composeOptions, hosts, env: io.env, readyMs: timeout },
-		...{ build: false, pull: false, forcesRecreation: false, removesOrphans: false, skipsDependencies: false },
+		files,
+		envFiles,
+		composeOptions,
+		hosts,
+		env: io.env,
+		readyMs: timeout,
 		allowsNewMounts: values["allow-new-mounts"] === true,
 		isDryRun: values["dry-run"] === true,
 		isJson: wantsJson(values.format),
 		selection: formatSelection(values),
+		...taskDefaults,
 		...task,
 	};
 
@@ -72,7 +89,10 @@ export async function runTask(task: Task, values: Values, io: CommandIo): Promis
 	);
 }
 
-/** Formats the options that select the project and its hosts. The token is omitted, because the result is printed. */
+/**
+ * Formats the options that select the project and its hosts, for use in the commands that error messages suggest.
+ * `-token` is omitted, because the result is printed.
+ */
 function formatSelection(values: Values): string {
 	const names = ["f", "p", "env-file", "profile", "H", "http-addr"] as const;
 	return names.flatMap((name) => [values[name] ?? []].flat().map((value) => `-${name} ${shellWord(value)}`)).join(" ");

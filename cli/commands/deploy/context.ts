@@ -2,18 +2,20 @@ import { Backoff } from "../../../lib/async/backoff.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import type { Output } from "./output.ts";
 
+/** The basic dependencies and settings that every step of a deployment needs. */
 export interface Context {
 	readonly clock: Clock;
 	readonly output: Output;
-	/** Aborted by Ctrl-C. A rollback uses a separate signal. */
+	/** Aborted by Ctrl-C. The rollback that follows uses a separate signal (see `uninterrupted`). */
 	readonly signal: AbortSignal;
 	/** How long a container may take to listen and to pass the agent's checks. */
 	readonly readyMs: number;
 }
 
 /**
- * Yields the elapsed milliseconds, immediately and after each pause, until the caller leaves the loop or Ctrl-C is
- * pressed. The pauses double up to `maxMs`, because most waits, such as for draining, end almost immediately.
+ * Drives a polling loop. Yields the elapsed milliseconds immediately, and again after each pause, until the caller
+ * leaves the loop. Throws if Ctrl-C is pressed. The pauses start short and double up to `maxMs`, because most waits,
+ * such as for draining, end almost immediately.
  */
 export async function* polls({ clock, signal }: Context, maxMs = 200): AsyncGenerator<number, never> {
 	const startMs = clock.monotonicMs();
@@ -25,7 +27,7 @@ export async function* polls({ clock, signal }: Context, maxMs = 200): AsyncGene
 	}
 }
 
-/** Returns the context for steps that Ctrl-C must not cut short. */
+/** Returns a copy of the context whose signal is never aborted, for steps that Ctrl-C must not cut short. */
 export function uninterrupted<Given extends Context>(context: Given): Given {
 	return { ...context, signal: new AbortController().signal };
 }

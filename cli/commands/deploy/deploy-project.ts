@@ -18,7 +18,7 @@ export async function deployProject(session: Session): Promise<Report> {
 	const elsewhere = releases.findElsewhere();
 	if (elsewhere.length > 0)
 		output.warn(
-			`the last release also ran as ${elsewhere.join(", ")}; a host that is not listed with -H keeps its version`,
+			`not updating ${elsewhere.join(", ")}, which ran in the last release, because only the hosts listed with -H are changed`,
 		);
 
 	if (!choices.isDryRun) {
@@ -41,9 +41,13 @@ export async function warnIfNotRecorded(recording: Promise<void>, { output }: Se
 	});
 }
 
+/**
+ * Lists what a plan has changed, in the form that the release history needs. Services are identified as `SERVICE@NODE`.
+ */
 function summarizeChanges({ targets, orphans }: Plan): ReleaseChanges {
 	const listKeys = ({ node }: Host, containers: readonly Container[]) =>
 		containers.map((each) => `${serviceName(each)}@${node}`);
+	// Pairs the key of each obsolete container with the key of its replacement. They differ if the service was renamed.
 	const successors = targets.flatMap(({ host, obsolete, key }) =>
 		listKeys(host, obsolete).map((old) => [old, key] as const),
 	);

@@ -28,7 +28,7 @@ export class Deployment {
 	/** The context for the steps that Ctrl-C must not cut short. */
 	readonly #run: Run;
 	readonly #recovery: Recovery;
-	/** The options that make another command select the same project and hosts. */
+	/** The command-line options that select this project and its hosts, for use in suggested commands. */
 	readonly #selection: string;
 
 	constructor(plan: Plan, run: Omit<Run, "checkContainers">, selection: string) {
@@ -39,7 +39,7 @@ export class Deployment {
 		this.#selection = selection;
 	}
 
-	/** Whether the new versions have been kept. */
+	/** Whether the deployment has passed the point at which it could still be rolled back. */
 	get isCommitted(): boolean {
 		return this.#sequence.isCommitted;
 	}
@@ -64,7 +64,9 @@ export class Deployment {
 		const { outages, doubts, gone } = await routes.findOutages(settleMs, this.#run);
 		for (const route of gone) output.line(`Warning: no container serves ${route} any more`);
 		for (const { route, reason } of doubts)
-			output.warn(`${route} serves its visitors, but ${reason}, as before; specify another path with ROUTE_PROBE`);
+			output.warn(
+				`${route} works for visitors, but its probe fails, as it did before the deployment (${reason}); specify another path with ROUTE_PROBE`,
+			);
 
 		if (ignored !== undefined) {
 			const text = `Deployed, although ${ignored.message}.${outages.length > 0 ? ` ${describeOutages(outages)}` : ""}`;
@@ -77,14 +79,16 @@ export class Deployment {
 		return this.#finish("deployed", `Deployed in ${formatSeconds(clock.monotonicMs() - startMs)}.`);
 	}
 
+	/** Rolls back after a failure, as far as that is safe, and reports the state in which the project is left. */
 	async #fail(error: DiscoError): Promise<Report> {
 		const { begun, isCommitted } = this.#sequence;
 		const { output, journal, routes } = this.#run;
 		printError(error, output);
 
-		const isOwnMessage =
-			error instanceof BadVersion || error instanceof Halt || error === this.#sequence.run.signal.reason;
-		const cause = isOwnMessage ? error.message : "a host or a balancer failed";
+		// The cause is stored in the cluster, so it must not include text from other programs, which may contain secrets.
+		const isInterruption = error === this.#sequence.run.signal.reason;
+		const isSafeToStore = error instanceof BadVersion || error instanceof Halt || isInterruption;
+		const cause = isSafeToStore ? error.message : "a host or a balancer failed";
 		if (error instanceof Halt || isCommitted) return this.#finish("failed", unfinishedAdvice, cause);
 
 		const culprits = begun.filter(({ target }) => error instanceof BadVersion && target.service.name === error.service);
@@ -103,22 +107,26 @@ export class Deployment {
 		if (outages.length > 0)
 			return this.#finish("failed", `${describeOutages(outages)} ${this.#advise(outages, isUnfinished)}`, cause);
 
+		// Check for a failed version that was not rolled back, although a previous version exists that the user could
+		// return to.
 		const hasReplaced = (rollout: Rollout) => rollout instanceof StopFirst && rollout.target.previous.some(isRunning);
 		const keptFailure = culprits
 			.filter(({ target }) => target.key in journal.pending)
 			.find((rollout) => hasReplaced(rollout) || this.#plan.ahead?.includes(rollout.target.key));
 		if (keptFailure !== undefined) {
-			const state = `${mustPause ? "Paused, as failure_action says. " : ""}The failed version of ${keptFailure.target.service.name} stays.`;
+			const pauseNote = mustPause ? "Paused because failure_action is set to pause. " : "";
+			const state = `${pauseNote}The failed version of ${keptFailure.target.service.name} is still deployed.`;
 			return this.#finish("failed", `${state} ${this.#advise([], true)}`, cause);
 		}
 
-		if (mustPause) return this.#finish("failed", `Paused, as failure_action says. ${unfinishedAdvice}`, cause);
+		if (mustPause)
+			return this.#finish("failed", `Paused because failure_action is set to pause. ${unfinishedAdvice}`, cause);
 		if (services.length === 0) return this.#finish("failed", "Failed before any service was replaced.", cause);
 		if (isUnfinished) return this.#finish("failed", unfinishedAdvice, cause);
 		return this.#finish("rolled-back", describeRollback(services), cause);
 	}
 
-	/** Undoes everything that still keeps traffic away from the containers that are running now. */
+	/** Restarts any stopped orphans, and releases the requests that the balancers are still holding. */
 	async #restoreRoutes(): Promise<void> {
 		const run = this.#run;
 		if (this.#sequence.hasStoppedOrphans) for (const orphans of this.#plan.orphans) await restartOrphans(orphans);
@@ -128,55 +136,66 @@ export class Deployment {
 		await awaitDockerHealth(this.#plan.hosts, run, async () => {});
 	}
 
+	/** Returns the routes that are down, or worse than before, after a failed deployment. */
 	async #findOutages(): Promise<readonly Outage[]> {
 		const { routes, readyMs } = this.#run;
 
-		// A restored version may take as long to start as any other, whereas one that was not restored is not worth waiting
-		// for.
+		// A restored version needs time to start, so wait for it as long as for a new one. If nothing was restored, there
+		// is no reason to wait that long.
 		const isRestored = [...this.#recovery.fates.values()].some((fate) => fate === "rolled back");
 		const { outages, worse } = await routes.findOutages(settleMs, this.#run, isRestored ? readyMs : settleMs);
+
+		// Keep one entry per route. An outage takes precedence.
 		const found = [...new Map([...worse, ...outages].map((outage) => [outage.route, outage])).values()];
 		if (found.length > 0) return found;
 
-		// A service that has never run has no route to report.
+		// The balancers know no route for a service that has never run, so look for such services separately.
 		const missing: Outage[] = [];
 		for (const { target } of this.#sequence.begun) {
-			const isKept = this.#recovery.fates.get(target) !== "rolled back";
-			if (isKept && target.hasRoute && target.service.replicas > 0 && !(await readContainers(target)).some(isRunning))
+			const isRolledBack = this.#recovery.fates.get(target) === "rolled back";
+			const shouldServe = !isRolledBack && target.hasRoute && target.service.replicas > 0;
+			if (shouldServe && !(await readContainers(target)).some(isRunning))
 				missing.push({ route: target.service.name + target.where, reason: "it has no running container" });
 		}
 		return missing;
 	}
 
-	/** Returns advice that names the command which brings back a working version. */
+	/**
+	 * Suggests the command that brings back a working version: `disco rollback` if an image has changed, and otherwise
+	 * `disco deploy`.
+	 */
 	#advise(outages: readonly Outage[], isUnfinished: boolean): string {
 		const command = (name: string, ...words: readonly string[]) =>
 			["disco", name, this.#selection, ...words].filter(Boolean).join(" ");
+
 		const kept = this.#plan.targets.filter(({ key }) => key in this.#run.journal.pending);
 		const replaced = kept.filter(({ previous, obsolete }) =>
 			previous.some((each) => isRunning(each) && isAmong(obsolete, each)),
 		);
-		const ahead = kept.filter(
+		const withNewImage = kept.filter(
 			(target) => (target.hasNewImage && replaced.includes(target)) || this.#plan.ahead?.includes(target.key),
 		);
-		const upgraded = [...new Set(ahead.map(({ service }) => service.name))];
+		const upgraded = [...new Set(withNewImage.map(({ service }) => service.name))];
 
 		if (upgraded.length > 0) return `To run the previous image again: ${command("rollback", ...upgraded)}`;
 		if (replaced.length > 0)
-			return `To bring it back, restore the previous Compose file, and run: ${command("deploy")}`;
+			return `To return to the previous version, restore the previous Compose file, and run: ${command("deploy")}`;
 		if (isUnfinished) return `No working version exists. Fix the cause, and run: ${command("deploy")}`;
 
 		const wasDown = outages.every(({ route }) => this.#run.routes.baseline.routes.get(route)?.probe?.State === "fails");
-		const reason = wasDown ? "It was down before, too." : "The previous version runs, but its data may have changed.";
+		const reason = wasDown
+			? "The outage began before this deployment."
+			: "The previous version is running, but its data may have changed.";
 		return `${reason} Fix the cause, and run: ${command("deploy")}`;
 	}
 
+	/** Warns about failed requests if a stop-first update made the balancers hold requests, which may have timed out. */
 	async #reportFailedRequests(): Promise<void> {
 		const hasHeld = this.#sequence.begun.some((rollout) => rollout instanceof StopFirst);
 		const failed = hasHeld ? await this.#run.routes.countFailures() : 0;
 		if (failed > 0)
 			this.#run.output.warn(
-				`failed requests during this deployment: ${failed}; if they waited too long for a container to start, raise ROUTE_HOLD`,
+				`${failed} ${failed === 1 ? "request" : "requests"} failed during this deployment; if requests timed out while waiting for a container to start, raise ROUTE_HOLD`,
 			);
 	}
 
@@ -190,6 +209,10 @@ export class Deployment {
 		}
 	}
 
+	/**
+	 * Records the outcome in the cluster, and builds the report. Prints each service's state if `text` alone is not
+	 * enough.
+	 */
 	async #finish(outcome: DeploymentResult["Outcome"], text: string, cause?: string): Promise<Report> {
 		const { output, journal } = this.#run;
 		const { targets } = this.#plan;
@@ -208,7 +231,7 @@ export class Deployment {
 
 		const services: ServiceReport[] = [];
 		for (const target of targets) {
-			// If a host does not respond, the report says so.
+			// If the host does not respond, the report lists the containers as unknown.
 			const report = reportService(target, await readContainers(target).catch(() => undefined));
 			services.push(report);
 			if (!needsOverview || target.action === "none") continue;

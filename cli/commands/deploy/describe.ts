@@ -6,10 +6,11 @@ import type { Outage } from "./steps/routes.ts";
 import type { Target } from "./steps/target.ts";
 
 const namesMax = 8;
+const outagesMax = 3;
 
 /**
- * Returns the lines that announce an update: what changes, whether the versions overlap, and what happens after a
- * failure.
+ * Returns the lines that announce an update: what changes, whether the two versions run at the same time, and what
+ * happens after a failure. `all` is used only to align the headings.
  */
 export function describeTarget(target: Target, all: readonly Target[]): readonly string[] {
 	const title = ({ service, where }: Target) => service.name + where;
@@ -20,7 +21,7 @@ export function describeTarget(target: Target, all: readonly Target[]): readonly
 	const { changes, reason, obsolete, service } = target;
 	const previousNames = [...new Set(obsolete.map(serviceName))].filter((name) => name !== service.name);
 	const details = [
-		previousNames.length > 0 && `takes over from ${previousNames.join(", ")}, which is no longer in the file`,
+		previousNames.length > 0 && `takes over from ${previousNames.join(", ")}, which the Compose file no longer defines`,
 		changes.variables.length > 0 && `changed variables: ${listSome(changes.variables)}`,
 		changes.mounts.length > 0 && `changed mounts: ${listSome(changes.mounts)}`,
 		reason === undefined ? "start first, next to the previous version" : `stop first, because ${reason}`,
@@ -36,7 +37,7 @@ function listSome(names: readonly string[]): string {
 function describeFailureAction(target: Target): string {
 	const { action, service, previous, containers, dataPath } = target;
 	if (service.failureAction === "pause" || service.failureAction === "continue")
-		return `${service.failureAction}, as failure_action says`;
+		return `${service.failureAction} (set by failure_action)`;
 	if (containers.length === 0) return "the new containers are removed";
 	if (!previous.some(isRunning)) return "no rollback, because the previous version is not running";
 	if (action === "start-first") return "the previous containers keep serving";
@@ -54,7 +55,9 @@ function describeChange(target: Target): string {
 
 	const replicas = `${service.replicas} ${service.replicas === 1 ? "replica" : "replicas"}`;
 	if (isReplacement(action)) return `${describeVersion(target)}, ${replicas}`;
-	return `${service.image}, ${replicas} (${containers.length === 0 ? "new" : `${containers.filter(isRunning).length} running`})`;
+
+	const currentState = containers.length === 0 ? "new" : `${containers.filter(isRunning).length} running`;
+	return `${service.image}, ${replicas} (${currentState})`;
 }
 
 function describeVersion({ action, obsolete, service, hasNewImage }: Target): string {
@@ -73,6 +76,8 @@ export function describeRollback(targets: readonly Target[]): string {
 	if (targets.every(({ containers }) => containers.length === 0))
 		return "Rolled back: the new containers are removed. Your files still describe them.";
 
+	// Name the images only if exactly one image name has changed, and the previous name is not one of disco's internal
+	// tags.
 	const retagged = targets.filter(
 		({ previous, service }) => previous.length > 0 && listImages(previous) !== service.image,
 	);
@@ -85,8 +90,11 @@ export function describeRollback(targets: readonly Target[]): string {
 }
 
 export function describeOutages(outages: readonly Outage[]): string {
-	const texts = outages.slice(0, 3).map(({ route, reason }) => `${route} is down: ${reason}.`);
-	return [...texts, ...(outages.length > 3 ? [`${outages.length - 3} more routes are down.`] : [])].join(" ");
+	const texts = outages.slice(0, outagesMax).map(({ route, reason }) => `${route} is down: ${reason}.`);
+
+	const omitted = outages.length - outagesMax;
+	if (omitted > 0) texts.push(`${omitted} more ${omitted === 1 ? "route is" : "routes are"} down.`);
+	return texts.join(" ");
 }
 
 export function describeContainers(containers: ServiceReport["Containers"]): string {

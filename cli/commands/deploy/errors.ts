@@ -6,8 +6,8 @@ export function deployError(message: string): DiscoError {
 }
 
 /**
- * Thrown when the new version does not work. The message is stored in the cluster, so text from other programs belongs
- * in `details`.
+ * Thrown when the new version does not work. The message is stored in the cluster, so it must not include text from
+ * other programs, which may contain secrets. Such text, for example log lines, belongs in `details`.
  */
 export class BadVersion extends DiscoError {
 	readonly service: string;

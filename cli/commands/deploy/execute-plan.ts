@@ -9,7 +9,10 @@ import { readCompleteReport } from "./steps/reports.ts";
 import { ProjectRoutes } from "./steps/routes.ts";
 import type { Plan } from "./steps/sequence.ts";
 
-/** Checks a plan, probes the routes as they are, and runs the deployment. A dry run only prints the plan. */
+/**
+ * Validates a plan, records the state of the routes as a baseline, and runs the deployment. A dry run only prints the
+ * plan.
+ */
 export async function executePlan(plan: Plan, session: Session): Promise<{ report: Report; isCommitted: boolean }> {
 	const { project, journal, choices, output } = session;
 	const { hosts, targets } = plan;
@@ -17,12 +20,18 @@ export async function executePlan(plan: Plan, session: Session): Promise<{ repor
 	const orphans = plan.orphans.flatMap(({ containers }) => containers);
 
 	await rejectUnsafePlan(targets, session);
+
+	// Fail early if a balancer does not report its traffic, because the new version could not be checked.
 	if (changes.some(({ hasRoute }) => hasRoute)) await readCompleteReport(hosts[0].agent, [project.name], session);
+
 	const hasWork = changes.length + orphans.length > 0;
 	if (choices.isDryRun) return { report: printPlan(plan, hasWork, session), isCommitted: false };
 
+	// Containers that an interrupted run has started may be broken, so they must not be part of the baseline.
 	const unproven = targets.flatMap(({ containers, previous }) => containers.filter((each) => !isAmong(previous, each)));
-	const baseline = await readBaseline(hosts, unproven, hasWork ? journal.usual : new Map(), session);
+	// Reuse the traffic that a recent failed run has recorded, because the current counts include that run's errors.
+	const recordedTraffic = hasWork ? journal.usual : new Map();
+	const baseline = await readBaseline(hosts, unproven, recordedTraffic, session);
 	requireStandby(targets, baseline);
 	session.signal.throwIfAborted();
 
@@ -30,7 +39,7 @@ export async function executePlan(plan: Plan, session: Session): Promise<{ repor
 	const routes = new ProjectRoutes(hosts, baseline, replaced, orphans);
 
 	if (!hasWork) {
-		const report = printPlan(plan, false, session);
+		const report = printPlan(plan, hasWork, session);
 		const outages = routes.findOutagesBefore();
 		const failed = { Outcome: "failed", Text: `Nothing has changed, but ${describeOutages(outages)}` } as const;
 		return { report: outages.length === 0 ? report : { ...report, ...failed }, isCommitted: false };

@@ -6,15 +6,21 @@ import { isSecretName } from "./redactor.ts";
 
 type Environment = CommandIo["env"];
 
-/** Returns the variables that Compose may interpolate into the project, and may therefore quote in an error. */
+/**
+ * Returns the variables that Compose may interpolate into the project: those in the environment and in env files.
+ * Compose may quote their values in an error, so the caller must redact them.
+ */
 export function interpolatedVariables(
 	env: Environment,
 	composeFiles: readonly string[],
 	envFiles: readonly string[],
 ): readonly Environment[] {
-	// Hiding paths and hosts would make the errors useless.
-	const isPrivate = ([name, value]: [string, string | undefined]) =>
-		isSecretName(name) || !(/^(?:DOCKER|COMPOSE)_/.test(name) || value?.startsWith("/"));
+	// Paths and Docker's own settings stay visible, because errors would be useless without them.
+	const isPrivate = ([name, value]: [string, string | undefined]) => {
+		const isDockerSetting = /^(?:DOCKER|COMPOSE)_/.test(name);
+		const isPath = value?.startsWith("/") === true;
+		return isSecretName(name) || !(isDockerSetting || isPath);
+	};
 
 	// Without a file name, Compose also looks for the project in the parent directories.
 	const composeFile = composeFiles[0] ?? env["COMPOSE_FILE"]?.split(delimiter)[0];

@@ -6,18 +6,22 @@ import { isUnderNohup } from "../../../lib/process/nohup.ts";
 import type { CommandIo } from "../../command.ts";
 import { deployError } from "./errors.ts";
 
-/** `npx` passes on a Ctrl-C that the terminal has also sent to us. Signals this close to the first one count as one. */
+/**
+ * Signals within this time of the first one are treated as duplicates. Under `npx`, each Ctrl-C arrives twice: once
+ * from the terminal, and once forwarded by `npx`.
+ */
 const duplicateMs = 500;
 
 /** The errors of a write to a terminal, pipe or socket whose other end is closed. */
 const closedOutputCodes = ["EIO", "EPIPE", "ECONNRESET"];
 
+/** The standard file descriptors that were terminals at startup. */
 const terminals = [0, 1, 2].filter((descriptor) => isatty(descriptor));
 
 export interface Interruption {
 	/** Aborted by the first Ctrl-C, SIGTERM or SIGHUP. */
 	readonly signal: AbortSignal;
-	/** Drops the output after the terminal has closed, so that the rollback continues. */
+	/** Discards output once the terminal has closed, so that a failed write does not abort the rollback. */
 	readonly io: CommandIo;
 	/** Lets signals terminate the process again. */
 	release(): void;
@@ -41,8 +45,8 @@ export function watchInterruption(io: CommandIo): Interruption {
 		process.kill(process.pid, signal);
 	}
 
-	// A closing terminal causes several hangups, so none of them terminates the process. Under `nohup`, the deployment
-	// continues.
+	// SIGHUP starts a rollback but never terminates the process, because a closing terminal sends several of them. Under
+	// `nohup`, it is ignored and the deployment continues.
 	const onHangup = isUnderNohup() ? () => {} : interrupt;
 
 	function release(): void {
@@ -51,7 +55,8 @@ export function watchInterruption(io: CommandIo): Interruption {
 
 	process.on("SIGINT", onStop).on("SIGTERM", onStop).on("SIGHUP", onHangup);
 
-	// The timer of the current step writes to this stream, which may report an error even after `release`.
+	// These listeners stay after `release`, because the progress timer writes to stderr, and a write error may arrive
+	// late. Calling `off` first avoids adding them twice.
 	process.stderr.off("error", throwUnlessClosed).on("error", throwUnlessClosed);
 	process.off("exit", closeLostTerminals).on("exit", closeLostTerminals);
 
@@ -67,7 +72,7 @@ function withClosableOutput(io: CommandIo): CommandIo {
 		}
 	};
 
-	// The prototype keeps the getters for the terminal's size.
+	// Inherit from `io` instead of copying it, so that its getters for the terminal's size keep working.
 	return Object.assign(Object.create(io) as CommandIo, { stdout: writeTo("stdout"), stderr: writeTo("stderr") });
 }
 
@@ -79,7 +84,7 @@ function closeLostTerminals(): void {
 	for (const descriptor of terminals.filter((each) => !isatty(each))) {
 		closeSync(descriptor);
 
-		// This reuses the descriptor number, so that libuv cannot get it for anything else.
+		// Fill the freed descriptor number with /dev/null, so that libuv cannot reuse it for another file.
 		openSync(devNull, "r+");
 	}
 }

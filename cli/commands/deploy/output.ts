@@ -21,6 +21,10 @@ export interface ServiceReport {
 
 /** The result of a run, as `-format json` prints it. */
 export interface Report {
+	/**
+	 * Besides the outcomes of a deployment: `unchanged` if there was nothing to do, `planned` after a dry run, and
+	 * `refused` if an error stopped the command before it changed anything.
+	 */
 	readonly Outcome: DeploymentResult["Outcome"] | "unchanged" | "planned" | "refused";
 	readonly Text: string;
 	readonly Services: readonly ServiceReport[];
@@ -28,7 +32,10 @@ export interface Report {
 	readonly Releases?: readonly Release[];
 }
 
-/** Prints the progress. With `-format json` it goes to stderr, and stdout gets one document at the end. */
+/**
+ * Prints a deployment's progress. With `-format json`, the progress goes to stderr, and stdout gets one JSON document
+ * at the end.
+ */
 export class Output {
 	readonly redactor = new Redactor();
 	readonly #io: CommandIo;
@@ -45,7 +52,9 @@ export class Output {
 		this.#waiting?.end();
 		const line = oneLine(text);
 		this.#lines.push(line);
-		(this.#isJson ? this.#io.stderr : this.#io.stdout)(`${line}\n`);
+
+		const write = this.#isJson ? this.#io.stderr : this.#io.stdout;
+		write(`${line}\n`);
 	}
 
 	/**
@@ -60,7 +69,7 @@ export class Output {
 		this.line(`Warning: ${this.#clean(text).join(" ")}`);
 	}
 
-	/** Shows a timer on a terminal until the next line. */
+	/** On a terminal, shows the current activity and a running timer until the next line is printed. */
 	waiting(what: string): void {
 		this.#waiting?.end();
 		this.#waiting = showElapsedTime(oneLine(what).slice(0, (this.#io.columns || 80) - 10));
@@ -83,6 +92,7 @@ export class Output {
 		if (this.#isJson) this.#io.stdout(jsonText({ ...report, Log: this.#lines }));
 	}
 
+	/** Removes secrets and terminal escape sequences from another program's text, and splits it into lines. */
 	#clean(text: string): readonly string[] {
 		return this.redactor.redact(stripVTControlCharacters(text)).replaceAll("\t", "  ").trimEnd().split(/\r?\n/);
 	}

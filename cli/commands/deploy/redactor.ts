@@ -3,14 +3,16 @@ import { hidePasswords } from "../../../lib/api/verdict/hide-secrets.ts";
 import type { Project, Variables } from "./plan/project.ts";
 import { PlainValues } from "./redactor-plain.ts";
 
-/** Shorter values, such as `1` or `true`, also occur by chance. */
+/** Shorter values, such as `1` or `true`, are not hidden, because they also occur in unrelated text. */
 const lengthMin = 8;
+/** The lower limit that applies if the variable's name suggests a secret. */
 const secretLengthMin = 3;
 
-/** These words contain `key` or `pass`, but do not indicate a secret. */
+/** Words that contain `key` or `pass`, but do not indicate a secret when they occur in a variable's name. */
 const lookalikes = /keycloak|keyboard|passenger|bypass/gi;
 const switchValue = /^(?:true|false|yes|off)$/i;
 
+/** Returns whether a variable's name suggests that its value is a secret. */
 export const isSecretName = (name: string) =>
 	/pass|_pwd?$|secret|token|key|credential|salt|auth(?:_config)?$|pin$/i.test(name.replace(lookalikes, ""));
 
@@ -22,21 +24,22 @@ interface Value {
 }
 
 /**
- * Replaces the values of variables with their names in text from other programs, except values that are known not to be
- * secret.
+ * Hides secrets in text from other programs, by replacing the value of each known variable with `${NAME}`. Any variable
+ * may contain a secret, so all values are hidden except very short ones and those that `SafeValues` recognizes.
  */
 export class Redactor {
 	readonly #values = new Map<string, Value>();
 	readonly #plain = new PlainValues();
 
+	/** Registers variables whose values `redact` must hide. Each line of a multi-line value is hidden separately. */
 	add(variables: Partial<Variables> = {}): void {
 		this.#plain.addRoutes(variables);
 
 		for (const [name, value] of Object.entries(variables)) {
 			const isSecret = isSecretName(name);
+			const hiddenLengthMin = isSecret ? secretLengthMin : lengthMin;
 			for (const text of (value ?? "").split(/\r?\n/)) {
-				if (text.length >= (isSecret ? secretLengthMin : lengthMin) && !switchValue.test(text))
-					this.#remember({ name, text, isSecret });
+				if (text.length >= hiddenLengthMin && !switchValue.test(text)) this.#remember({ name, text, isSecret });
 			}
 
 			// A program that has parsed a URL may print its password alone.
@@ -51,12 +54,14 @@ export class Redactor {
 	}
 
 	redact(text: string): string {
-		// Compose quotes a value or the rest of an env file that it cannot parse.
+		// When Compose cannot parse a value or an env file, its error quotes the raw text, which may contain secrets that
+		// we do not know. Cut off everything after these phrases.
 		let result = text.replace(
 			/(in variable name|unterminated quoted value|invalid template:|with another \$\.)\s.*/is,
 			"$1 ...",
 		);
 
+		// Replace longer values first, because a value may contain a shorter one.
 		const longestFirst = [...this.#hiddenSpellings()].sort(([a], [b]) => b.length - a.length);
 		for (const [value, name] of longestFirst) result = result.replaceAll(value, () => `\${${name}}`);
 		return hidePasswords(result);
@@ -67,13 +72,13 @@ export class Redactor {
 	}
 
 	/**
-	 * Maps each spelling of a hidden value to its variable. This is computed on demand, because a route that makes a
-	 * domain safe to show may be added after the domain.
+	 * Maps each form in which a hidden value may appear (literal, JSON-escaped or URL-encoded) to its variable's name.
+	 * This is computed on demand, because a value may become safe to show later, when a route with that domain is added.
 	 */
 	#hiddenSpellings(): ReadonlyMap<string, string> {
 		const names = new Map<string, string>();
 		for (const { name, text, isSecret } of this.#values.values()) {
-			if (!isSecret && this.#plain.has(name, text)) continue;
+			if (!isSecret && this.#plain.isSafeToShow(name, text)) continue;
 
 			const inJson = JSON.stringify(text).slice(1, -1);
 			for (const spelling of [text, inJson, encodeURIComponent(text)]) names.set(spelling, name);

@@ -12,8 +12,8 @@ import type { Plan } from "./steps/sequence.ts";
 import { planProject, settleRecreations } from "./steps/survey.ts";
 
 /**
- * Deploys the images of the newest release that differs from what is running now, with the current settings and without
- * jobs.
+ * Deploys the images of the newest release that differs from what is running now. The settings still come from the
+ * current Compose file, and jobs such as migrations do not run.
  */
 export async function rollBackProject(session: Session): Promise<Report> {
 	const { project, hosts, journal, choices, output } = session;
@@ -28,23 +28,27 @@ export async function rollBackProject(session: Session): Promise<Report> {
 	if (release === undefined) {
 		const subject = choices.services.join(", ") || project.name;
 		throw deployError(
-			`no recorded release of ${subject} has different images from those running now; see disco rollback -list`,
+			`no recorded release of ${subject} differs from the images that are running now; run disco rollback -list to see the releases`,
 		);
 	}
 
-	output.line(`Going back to the images of ${release.Time}.`);
+	output.line(`Rolling back to the release from ${release.Time}.`);
 	if (releases.list[0]?.HasNewSettings)
 		output.warn("the last deployment changed only settings, which a rollback does not restore");
+
 	const elsewhere = releases.findElsewhere();
 	if (elsewhere.length > 0)
-		output.warn(`${elsewhere.join(", ")} keeps its version, because its host is not listed with -H`);
+		output.warn(`not rolling back ${elsewhere.join(", ")}, because only the hosts listed with -H are changed`);
 
 	const plan = await planRollback(release, current, session);
 	const { report, isCommitted } = await executePlan(plan, session);
+
+	// The rollback is itself a deployment, so it can fail and be rolled back in turn.
 	if (report.Outcome === "rolled-back")
 		return { ...report, Text: "The older images failed, so the newer ones are serving again." };
 	if (!isCommitted) return report;
 
+	// Update the history, so that another rollback goes back one more release.
 	const changed = plan.targets.filter(({ hasNewImage }) => hasNewImage).map(({ key }) => key);
 	const images = Object.entries(release.Images).filter(([key]) => changed.includes(key));
 	await warnIfNotRecorded(releases.write(undoReleases(releases.list, release, Object.fromEntries(images))), session);
@@ -54,8 +58,8 @@ export async function rollBackProject(session: Session): Promise<Report> {
 }
 
 /**
- * Plans the rollback. A database is rolled back only if the user names it, because its older image may be unable to
- * read its data.
+ * Plans the rollback. A database is skipped unless the user has named it on the command line, because its older image
+ * may be unable to read the current data. Fails if nothing else is left to roll back.
  */
 async function planRollback(release: Release, current: ReleasedImages, session: Session): Promise<Plan> {
 	const plan = await planImages(release, current, [], session);
@@ -65,14 +69,18 @@ async function planRollback(release: Release, current: ReleasedImages, session: 
 	if (databases.length === 0) return plan;
 
 	const names = [...new Set(databases.map(({ service }) => service.name))];
-	const reason = `the older image of ${names.join(", ")} may be unable to read its data; name the service to roll it back anyway`;
-	if (plan.targets.every(({ service, hasNewImage }) => !hasNewImage || names.includes(service.name)))
-		throw deployError(reason);
+	const reason = `not rolling back ${names.join(", ")}, because an older image may be unable to read the current data; to roll back such a service anyway, pass its name as an argument`;
+	const hasOtherChanges = plan.targets.some(({ service, hasNewImage }) => hasNewImage && !names.includes(service.name));
+	if (!hasOtherChanges) throw deployError(reason);
 
 	session.output.warn(reason);
 	return planImages(release, current, names, session);
 }
 
+/**
+ * Plans a deployment of the release's images, except for the services in `skipped`. Each host gets its own copy of the
+ * project, because the hosts may have run different images.
+ */
 async function planImages(
 	release: Release,
 	current: ReleasedImages,
@@ -90,7 +98,10 @@ async function planImages(
 	return planProject({ ...session, hosts: hosts as Session["hosts"] }, (host) => projects.get(host) as Project);
 }
 
-/** Returns a host's services that are rolled back, and those that must restart with them, each with its image. */
+/**
+ * Returns the services to update on a host, each with the image that it must run. These are the services whose image
+ * changes, and those that must restart with them because of `depends_on.restart`.
+ */
 async function chooseServices(
 	host: Host,
 	release: Release,
@@ -102,16 +113,18 @@ async function chooseServices(
 
 	for (const service of project.services.filter(({ isJob }) => !isJob)) {
 		const key = `${service.name}@${host.node}`;
-		const now = current[key];
-		const before = skipped.includes(service.name) ? undefined : release.Images[key];
-		const mustRestart = chosen.some(({ name }) => service.definition.depends_on?.[name]?.restart === true);
-		if (now === undefined || (now.Id === (before ?? now).Id && !mustRestart)) continue;
+		const currentImage = current[key];
+		if (currentImage === undefined) continue;
 
-		const wanted = before ?? now;
+		const releasedImage = skipped.includes(service.name) ? undefined : release.Images[key];
+		const wanted = releasedImage ?? currentImage;
+		const mustRestart = chosen.some(({ name }) => service.definition.depends_on?.[name]?.restart === true);
+		if (wanted.Id === currentImage.Id && !mustRestart) continue;
+
 		const image = await findImageName(host.engine, project.name, wanted);
 		if (image === undefined)
 			throw deployError(
-				`the image ${wanted.Name} of ${service.name} from ${release.Time} no longer exists on ${host.node}`,
+				`cannot roll back ${service.name} to the release from ${release.Time}: the image ${wanted.Name} no longer exists on ${host.node}`,
 			);
 		chosen.push({ ...service, image });
 	}

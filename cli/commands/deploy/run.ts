@@ -23,11 +23,14 @@ export interface DeployOptions extends Choices {
 	readonly task: keyof typeof tasks;
 	readonly files: readonly string[];
 	readonly envFiles: readonly string[];
+	/** The options to pass to every `docker compose` command. */
 	readonly composeOptions: readonly string[];
 	readonly hosts: readonly string[];
+	/** Whether to deploy only the named services, without the services that they depend on. */
 	readonly skipsDependencies: boolean;
 	readonly readyMs: number;
 	readonly isJson: boolean;
+	/** The agent that -http-addr specifies. If undefined, the agent in each host's disco container is used. */
 	readonly separateAgent: DeployAgent | undefined;
 	readonly env: CommandIo["env"];
 }
@@ -55,6 +58,10 @@ export async function runDeploy(options: DeployOptions, io: CommandIo): Promise<
 	}
 }
 
+/**
+ * Reads the project, connects to the hosts and acquires the project's lock. Adds each connection to `opened`, so that
+ * the caller can close it even if this fails.
+ */
 async function openSession(options: DeployOptions, opened: { close(): unknown }[], context: Context): Promise<Session> {
 	const { env } = options;
 	const startMs = context.clock.monotonicMs();
@@ -65,15 +72,21 @@ async function openSession(options: DeployOptions, opened: { close(): unknown }[
 	const user = env["SUDO_USER"] ?? env["USER"] ?? env["USERNAME"] ?? `process ${process.pid}`;
 	const journal = new Journal(hosts[0].agent, project.name, `${user}@${hostname()}`, context);
 
-	// The files may have changed while another deployment had the lock.
-	if (options.isDryRun) await journal.read();
-	else if (await journal.lock()) project = await readProject(options, context);
+	if (options.isDryRun) {
+		await journal.read();
+	} else {
+		// Read the project again after waiting for another deployment, because the files may have changed in the meantime.
+		const hasWaited = await journal.lock();
+		if (hasWaited) project = await readProject(options, context);
+	}
 
 	return { ...context, project, hosts, journal, choices: options, startMs };
 }
 
+/** Reads the Compose project, and registers its variables and secrets with the redactor. */
 async function readProject(options: DeployOptions, { output }: Context): Promise<Project> {
 	const { env, files, envFiles, hosts, composeOptions, services } = options;
+	// This comes first, because Compose may quote these variables in an error.
 	for (const variables of interpolatedVariables(env, files, envFiles)) output.redactor.add(variables);
 
 	const { project, warnings } = await new Compose(new DockerCli(hosts[0], env), composeOptions).read(services);

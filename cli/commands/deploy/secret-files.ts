@@ -11,8 +11,8 @@ export function readSecretFiles({ secretFiles }: Project): Variables {
 }
 
 /**
- * Appends each value of an env, JSON or YAML file as its own line, because a program may print a value without its
- * name.
+ * Returns the text followed by each value that it contains as an env, JSON or YAML file, one per line. The redactor
+ * hides each line separately, so it then also hides a value that a program prints without its name.
  */
 function withValues(text: string): string {
 	const values = [...text.matchAll(/[=:]\s*["']?([^\s"',]{8,})/g)].map(([, value]) => value);

@@ -17,7 +17,10 @@ export interface Choices {
 	readonly selection: string;
 }
 
-/** A project whose hosts are connected. The journal holds the project's lock, except in a dry run. */
+/**
+ * The state of one `disco deploy` or `disco rollback` command, once it has connected to the hosts. Its journal holds
+ * the project's lock, except in a dry run.
+ */
 export interface Session extends Context {
 	readonly project: Project;
 	readonly hosts: readonly [Host, ...Host[]];
@@ -27,8 +30,8 @@ export interface Session extends Context {
 }
 
 /**
- * Runs `work` on all hosts in parallel. Waits for every host before it fails, so that no work continues without the
- * lock.
+ * Runs `work` on all hosts in parallel. If it fails on one host, this still waits for the others before it throws.
+ * Otherwise, their work would continue after the project's lock has been released.
  */
 export async function onAllHosts<Result>(
 	hosts: readonly Host[],

@@ -4,7 +4,7 @@ import { nodeClock } from "../../../lib/node/clock.ts";
 import { SupervisedProgram } from "../../../lib/process/supervisor.ts";
 import type { Guard } from "./guard.ts";
 
-/** A program that `disco dev` runs, with its process group. */
+/** A program that `disco dev` runs in its own process group. */
 export interface Child {
 	readonly pid: number;
 	/** Resolves when the program exits, with a description such as `signal SIGKILL` or `exit code 1`. */

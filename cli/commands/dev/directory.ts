@@ -4,14 +4,13 @@ import { dirname, join } from "node:path";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import { makeDirs } from "../../../lib/node/index.ts";
 
-/**
- * A directory that this process has claimed. `removable` lists the directories to remove on exit, innermost first: this
- * one and any parents that were created for it.
- */
+/** The directory for the rendered configuration, claimed by this process so that no other `disco dev` uses it. */
 export interface ClaimedDirectory {
+	/** The directories to remove on exit, innermost first: the claimed one, and any parents that were created for it. */
 	readonly removable: readonly string[];
 	/** The balancer's data directory. It is a private temporary directory, because socket paths must be short. */
 	readonly data: string;
+	/** Removes the data directory, our files, and the `removable` directories that are then empty. */
 	release(): void;
 }
 
@@ -58,9 +57,14 @@ export function claimDirectory(dir: string): ClaimedDirectory {
 	};
 }
 
-/** Creates a temporary directory. Falls back to creating it in `fallback`, for example in a read-only container. */
+/**
+ * Creates the balancer's data directory in the system's temporary directory. If that fails, for example in a read-only
+ * container, it is created in `fallback`.
+ */
 function createDataDir(fallback: string): string {
 	try {
+		// The directory will contain Unix sockets, so use /tmp if the configured path is too long or has special
+		// characters.
 		return mkdtempSync(join(/^[\w./-]{1,55}$/.test(tmpdir()) ? tmpdir() : "/tmp", "disco-dev-"));
 	} catch {
 		return mkdtempSync(join(fallback, "data-"));
@@ -88,6 +92,7 @@ function readFileOr(path: string, fallback: string): string {
 
 function isRunning(pid: number): boolean {
 	try {
+		// Signal 0 only tests whether the process exists. EPERM means that it exists, but belongs to another user.
 		process.kill(pid, 0);
 		return true;
 	} catch (error) {

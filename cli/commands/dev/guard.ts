@@ -3,8 +3,8 @@ import { once } from "node:events";
 import type { ClaimedDirectory } from "./directory.ts";
 
 /**
- * Kills the children if this process dies without a chance to clean up (kill -9). A shell reads their process group IDs
- * from a pipe, which closes when this process exits.
+ * Kills the child processes if this process dies without cleaning up, for example after `kill -9`. A separate shell
+ * process reads their process group IDs from a pipe, and takes action when that pipe closes.
  */
 export interface Guard {
 	watch(pid: number): void;
@@ -14,8 +14,8 @@ export interface Guard {
 }
 
 /**
- * Reads lines of the form `+PID` and `-PID`. When its input ends, it sends SIGTERM to the remaining process groups,
- * sends SIGKILL a second later, and then removes the files.
+ * The guard's shell script. It reads lines that add (`+PID`) or remove (`-PID`) a process group. When its input ends,
+ * it sends SIGTERM to the remaining groups, sends SIGKILL a second later, and then removes the files.
  */
 const script = `
 groups=" "

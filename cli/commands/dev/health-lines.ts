@@ -3,7 +3,7 @@ import { errorMessage } from "../../../lib/errors.ts";
 import { nodeClock, nodeRandom } from "../../../lib/node/index.ts";
 import type { Journal } from "./journal.ts";
 
-/** Watches the sample service like any client, and reports when an instance comes up or goes down. */
+/** Watches the sample service's health with blocking queries, and reports when an instance comes up or goes down. */
 export async function reportHealthChanges(
 	client: Client,
 	service: string,

@@ -59,6 +59,7 @@ export function createInstances(deps: {
 		});
 	}
 
+	/** Starts the sample service's process, and waits until it prints the port that it listens on. */
 	async function startService(id: string): Promise<{ child: Child; port: number }> {
 		let onPort: (port: number) => void = () => {};
 		const listening = new Promise<number>((resolve) => {
@@ -83,7 +84,7 @@ export function createInstances(deps: {
 
 		let timer: NodeJS.Timeout | undefined;
 		const timedOut = new Promise<string>((resolve) => {
-			timer = setTimeout(() => resolve(`no port after ${startMsMax} ms`), startMsMax);
+			timer = setTimeout(() => resolve(`not listening after ${startMsMax} ms`), startMsMax);
 		});
 		const outcome = await Promise.race([listening, child.ended, timedOut]);
 		clearTimeout(timer);

@@ -3,6 +3,10 @@ import type { CommandIo } from "../../command.ts";
 /** An event that is shown in the web UI. */
 export interface DevEvent {
 	readonly Time: string;
+	/**
+	 * `up` and `down` are an instance's health changes, `file` concerns the rendered file, `proxy` concerns HAProxy, and
+	 * `note` is anything else.
+	 */
 	readonly Kind: "up" | "down" | "file" | "proxy" | "note";
 	readonly Text: string;
 }
@@ -17,6 +21,7 @@ export interface Journal {
 }
 
 const eventsMax = 100;
+/** The ANSI color code for each kind of event. */
 const colourCodes: Readonly<Record<DevEvent["Kind"], number>> = { up: 32, down: 31, file: 36, proxy: 35, note: 33 };
 
 export function createJournal(io: CommandIo): Journal {

@@ -14,7 +14,11 @@ export const devFlags = {
 	},
 	"dns-port": { kind: "int", usage: "Port of the agent's DNS server (default: 8600)", placeholder: "port" },
 	"proxy-port": { kind: "int", usage: "Port that HAProxy listens on (default: 8080)", placeholder: "port" },
-	template: { kind: "string", usage: "Template for haproxy.cfg (default: the balancer's)", placeholder: "path" },
+	template: {
+		kind: "string",
+		usage: "Template for haproxy.cfg (default: the balancer's built-in template)",
+		placeholder: "path",
+	},
 	folder: {
 		kind: "string",
 		usage: "Directory for the rendered file, removed on exit (default: .disco)",
@@ -68,17 +72,24 @@ export function parseDevOptions(
 		template: values.template && requireFile("template", resolve(values.template), "check -template"),
 		dir: resolve(values.folder ?? ".disco"),
 		haproxy: values.haproxy ?? findHaproxy(path),
-		templateProgram: requireFile("program", join(dist, "disco-template.js"), "run npm run build"),
-		serviceProgram: requireFile("sample service", join(examples, "dev", "api.mjs"), "it comes with disco's package"),
+		templateProgram: requireFile("program", join(dist, "disco-template.js"), "build it with: npm run build"),
+		serviceProgram: requireFile(
+			"sample service",
+			join(examples, "dev", "api.mjs"),
+			"it is part of disco's package, so reinstall disco",
+		),
 	};
 }
 
-/** Returns the program to run. Distributions install HAProxy in directories that are only on root's PATH. */
+/**
+ * Returns the command for HAProxy. If it is not on the PATH, this searches the directories in which distributions
+ * install it, which are often only on root's PATH.
+ */
 function findHaproxy(path: string): string {
 	const containsHaproxy = (dir: string) => existsSync(join(dir, "haproxy"));
-	const dir = path.split(delimiter).some(containsHaproxy)
-		? undefined
-		: ["/usr/local/sbin", "/usr/sbin", "/sbin"].find(containsHaproxy);
+	if (path.split(delimiter).some(containsHaproxy)) return "haproxy";
+
+	const dir = ["/usr/local/sbin", "/usr/sbin", "/sbin"].find(containsHaproxy);
 	return dir === undefined ? "haproxy" : join(dir, "haproxy");
 }
 

@@ -16,10 +16,14 @@ import type { Maintenance, MaintenanceMode } from "./maintenance.ts";
 
 const sessionTtl = "15s";
 const renewMs = 4_000;
+/** The status code of a gossip member that is alive. */
 const aliveStatus = 1;
 const consistentRead = { consistency: "consistent" } as const;
 
-/** The calls that a deployment makes to the agent of one host. All arguments and results are JSON values. */
+/**
+ * The calls that a deployment makes to the agent of one host. All arguments and results are JSON values, because the
+ * calls may be sent through a tunnel (see tunnel.ts).
+ */
 export type DeployAgent = Pick<DirectAgent, keyof DirectAgent>;
 
 /** Implements `DeployAgent` with the agent's HTTP API. */
@@ -49,23 +53,29 @@ export class DirectAgent {
 		return { node: NodeName, id: NodeID, clusterIds, nodes: nodes.map(({ Node }) => Node) };
 	}
 
+	/** Returns the service instances that are registered on this agent, with their routes and health. */
 	async instances(): Promise<readonly Instance[]> {
 		const services = Object.values(await this.#client.agent.services());
 		const critical = Object.values(await this.#client.agent.checks()).filter(({ Status }) => Status === "critical");
 
 		return services.map(({ ID, Service, Meta, Tags }) => {
 			const checks = critical.filter(({ ServiceID }) => ServiceID === ID);
+			// Neither a deployment's own maintenance check nor a health check that is still starting counts as a failure.
 			const failing = checks.find((check) => check.Notes !== replacementReason && !isStartingCheck(check));
 
 			const meta = Object.entries(Meta ?? {});
-			const tags = (Tags ?? []).filter((tag) => tag.startsWith("urlprefix-"));
+			const routeTags = (Tags ?? []).filter((tag) => tag.startsWith("urlprefix-"));
 			const addresses = meta.flatMap(([key, value]) => (/^route(?:_\d+)?$/i.test(key) ? value : []));
+
+			// Without the metadata, take the container's name from the default ID, which is HOST:CONTAINER:PORT.
+			const container = Meta?.[containerKey]?.split(":").at(-1) ?? ID.split(":")[1] ?? "";
+
 			return {
 				id: ID,
 				service: Service,
-				container: Meta?.[containerKey]?.split(":").at(-1) ?? ID.split(":")[1] ?? "",
-				hasRoute: hasAddress(new Map(meta)) || tags.length > 0,
-				isHttp: [...addresses, ...tags].some((text) => !/^(?:tcp|tls):|proto=tcp/i.test(text)),
+				container,
+				hasRoute: hasAddress(new Map(meta)) || routeTags.length > 0,
+				isHttp: [...addresses, ...routeTags].some((text) => !/^(?:tcp|tls):|proto=tcp/i.test(text)),
 				isStarting: checks.some(isStartingCheck),
 				isDraining: checks.some(({ Notes }) => Notes === replacementReason),
 				...(failing && { failingCheck: `${failing.Name}: ${failing.Output || failing.Notes}` }),
@@ -78,8 +88,9 @@ export class DirectAgent {
 	}
 
 	/**
-	 * Collects the traffic reports of all balancers. A `probe` token also requests probes. Nodes that have failed or left
-	 * are not listed as silent.
+	 * Collects the traffic reports of all balancers. With `probe`, the balancers also probe each instance, once for each
+	 * distinct value. `Silent` lists the nodes whose balancers did not respond, except those that have failed or left the
+	 * cluster.
 	 */
 	async traffic(services: readonly string[], probe?: string): Promise<TrafficReport> {
 		const report = await this.#client.consumers.traffic({ Services: services, ...(probe && { Probe: probe }) });
@@ -94,12 +105,14 @@ export class DirectAgent {
 		return this.#client.consumers.traffic({ Services: services, View: "summary" });
 	}
 
+	/** Returns the problems that the balancers report for the routes of these services. */
 	async routeProblems(services: readonly string[]): Promise<readonly string[]> {
 		const routes = (await this.#client.consumers.tools()).flatMap(({ Routes = [] }) => Routes);
 		const own = routes.filter(({ Service }) => services.includes(Service));
 		return [...new Set(own.flatMap(({ Address, Problems }) => Problems.map((text) => `${Address}: ${text}`)))];
 	}
 
+	/** Returns who holds the project's lock (`self` is this command), and the progress that is stored in it. */
 	async readLock(
 		project: string,
 	): Promise<{ holder: "none" | "self" | "other"; progress: DeploymentProgress | undefined }> {
@@ -131,7 +144,7 @@ export class DirectAgent {
 		await this.#client.kv.put(releasesKey(project), text);
 	}
 
-	/** Ends all `hold` maintenance, and releases the lock. */
+	/** Ends the maintenance of instances whose requests are being held, and releases the lock. */
 	async close(): Promise<void> {
 		clearInterval(this.#renewal);
 		await this.#maintenance.close();

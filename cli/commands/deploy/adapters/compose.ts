@@ -5,11 +5,13 @@ import { type Container, isRunning, serviceName } from "../plan/container.ts";
 import { type Project, parseProject, type Service } from "../plan/project.ts";
 import type { DockerCli } from "./docker-cli.ts";
 
+/** Makes `up` use only local images, because they have already been pulled or built. */
 const localImageFlags = ["--no-build", "--pull=never"];
 
 /**
- * Earlier versions include `depends_on` in a service's hash, except with `--no-deps`, so the containers that we start
- * would always look outdated.
+ * The oldest Compose version that we support for projects with `depends_on`. Earlier versions include `depends_on` in a
+ * service's configuration hash, but omit it with `--no-deps`. We start containers with that option, so they would
+ * always look outdated.
  */
 const versionForDependencies = "2.29.3";
 
@@ -18,6 +20,13 @@ const versionForDependencies = "2.29.3";
  * output.
  */
 const progressLine = /^\s*(?:DRY-RUN MODE -\s+)?(Container|Network|Volume|Image) (\S+)\s+(\w+)/;
+
+/** The parts of such a line, for example the kind `Container`, the name `shop-web-1` and the action `Recreate`. */
+interface ProgressLine {
+	readonly kind: string;
+	readonly name: string;
+	readonly action: string;
+}
 
 /** Runs the user's `docker compose` for one project on one host. */
 export class Compose {
@@ -61,7 +70,10 @@ export class Compose {
 		return stdout.split("\n").map((line) => line.trim());
 	}
 
-	/** Returns a Compose for the same project, in which each of these services uses its given image. */
+	/**
+	 * Returns a `Compose` for the same project, in which each of these services uses its `image` and is never built or
+	 * pulled.
+	 */
 	async withImages(services: readonly Service[]): Promise<Compose> {
 		if (services.length === 0) return this;
 
@@ -71,6 +83,7 @@ export class Compose {
 		return this.#withConfig(config);
 	}
 
+	/** Returns a `Compose` that reads this configuration from standard input instead of the user's files. */
 	#withConfig(config: object): Compose {
 		// Keep the project directory, because secrets may come from its `.env` file.
 		const file = this.#options.find((option) => option.startsWith("--file="))?.slice("--file=".length);
@@ -96,51 +109,44 @@ export class Compose {
 	 * images, networks and, before Compose 5.5, `env_file`.
 	 */
 	async findOutdated({ services }: Project, containers: readonly Container[]): Promise<ReadonlySet<string>> {
-		// Compose does not compare the containers that exceed a service's scale.
-		const scales = services.map(({ name, replicas, definition }) => {
-			const count = containers.filter((container) => serviceName(container) === name).length;
-			return `--scale=${name}=${definition.container_name === undefined ? Math.max(count, replicas) : 1}`;
-		});
+		const events = await this.#dryRun(dryRunArguments(services, containers));
+		const findNames = (kind: string, actionPattern: RegExp) =>
+			events.filter((event) => event.kind === kind && actionPattern.test(event.action)).map(({ name }) => name);
 
-		const names = services.map(({ name }) => name);
-		const skipsDependencies = services.some(({ definition }) =>
-			Object.keys(definition.depends_on ?? {}).some((dependency) => !names.includes(dependency)),
-		);
-		const up = [
-			"up",
-			"--no-start",
-			...(skipsDependencies ? ["--no-deps"] : []),
-			...localImageFlags,
-			...scales,
-			"--",
-			...names,
-		];
+		// Compose recreates a network whose settings have changed, which causes an outage. The advice covers both the name
+		// and the key, because Compose 2 identifies a network by its name, and Compose 5.2 and later by its key.
+		const [changedNetwork] = findNames("Network", /^Remov/);
+		if (changedNetwork !== undefined)
+			throw deployError(
+				`the network ${changedNetwork} has changed, and Compose would stop all its containers; rename its key under networks (and its name, if it has one) and list that key in its services, or run docker compose up -d`,
+			);
 
-		const { stdout, stderr } = await this.#run(["--dry-run", "--progress=plain", ...up]).catch((error: unknown) => {
+		// A dry run mentions every running container. If it mentions none, we have failed to parse its output, and must not
+		// conclude that nothing has changed. A container that has restarted is no evidence, because it may have been down
+		// during the dry run.
+		const mentioned = findNames("Container", /^(?:Running|Recreate|Stop)/);
+		const hasStableContainer = containers.some((each) => isRunning(each) && each.RestartCount === 0);
+		if (mentioned.length === 0 && hasStableContainer)
+			throw deployError(
+				"the Compose dry run did not list any running container; disco deploy needs Compose 2.26 or later",
+			);
+
+		return new Set(findNames("Container", /^(?:Recreate|Remov)/));
+	}
+
+	/** Runs a Compose command with `--dry-run`, and returns the actions that it would take. */
+	async #dryRun(command: readonly string[]): Promise<readonly ProgressLine[]> {
+		const args = ["--dry-run", "--progress=plain", ...command];
+		const { stdout, stderr } = await this.#run(args).catch((error: unknown) => {
 			const lines = withoutLogFields(errorMessage(error)).split("\n");
 			const reason = lines.filter((line) => !progressLine.test(line)).join("\n");
 			throw deployError(`the Compose dry run failed: ${reason.trim() || lines.at(-1)}`);
 		});
 
-		const events = `${stdout}\n${stderr}`.split("\n").map((line) => progressLine.exec(line)?.slice(1) ?? []);
-		const namesInEvents = (wanted: string, steps: RegExp) =>
-			events.filter(([kind, , step = ""]) => kind === wanted && steps.test(step)).map(([, name = ""]) => name);
-
-		// Compose 2 identifies a network by its name; Compose 5.2 and later identify it by its key.
-		const [network] = namesInEvents("Network", /^Remov/);
-		if (network !== undefined)
-			throw deployError(
-				`the network ${network} has changed, and Compose would stop all its containers; rename its key under networks (and its name, if it has one) and list that key in its services, or run docker compose up -d`,
-			);
-
-		// Output that we do not understand must not look like an unchanged project.
-		const mentioned = namesInEvents("Container", /^(?:Running|Recreate|Stop)/);
-		if (mentioned.length === 0 && containers.some((each) => isRunning(each) && each.RestartCount === 0))
-			throw deployError(
-				"the Compose dry run did not list any running container; disco deploy needs Compose 2.26 or later",
-			);
-
-		return new Set(namesInEvents("Container", /^(?:Recreate|Remov)/));
+		return `${stdout}\n${stderr}`.split("\n").flatMap((line) => {
+			const [, kind, name = "", action = ""] = progressLine.exec(line) ?? [];
+			return kind === undefined ? [] : [{ kind, name, action }];
+		});
 	}
 
 	/** Pulls or builds the images of these services, regardless of their `pull_policy`. */
@@ -190,11 +196,32 @@ export class Compose {
 		const [version] = /\d+\.\d+\.\d+/.exec(stdout) ?? [];
 		if (version !== undefined && version.localeCompare(versionForDependencies, "en", { numeric: true }) < 0)
 			throw deployError(
-				`Compose ${version} would replace ${dependent.name} on every run, because it depends on another service; install Compose ${versionForDependencies} or later, for example from Docker's docker-compose-plugin package`,
+				`Compose ${version} would replace ${dependent.name} on every run, because that service has depends_on; install Compose ${versionForDependencies} or later, for example from Docker's docker-compose-plugin package`,
 			);
 	}
 }
 
+/** Returns the `up` command whose dry run shows which of these containers are outdated. */
+function dryRunArguments(services: readonly Service[], containers: readonly Container[]): readonly string[] {
+	// Compose does not check whether the containers beyond a service's scale are outdated, so raise the scale to include
+	// all existing ones. A service with a `container_name` can have only one.
+	const scaleFlags = services.map(({ name, replicas, definition }) => {
+		const existing = containers.filter((container) => serviceName(container) === name).length;
+		const scale = definition.container_name === undefined ? Math.max(existing, replicas) : 1;
+		return `--scale=${name}=${scale}`;
+	});
+
+	// Keep Compose from adding the dependencies that are not part of this deployment.
+	const names = services.map(({ name }) => name);
+	const hasUnselectedDependency = services.some(({ definition }) =>
+		Object.keys(definition.depends_on ?? {}).some((dependency) => !names.includes(dependency)),
+	);
+	const dependencyFlags = hasUnselectedDependency ? ["--no-deps"] : [];
+
+	return ["up", "--no-start", ...dependencyFlags, ...localImageFlags, ...scaleFlags, "--", ...names];
+}
+
+/** Reduces each of Compose's `time="..." level=... msg="..."` lines to its message. */
 function withoutLogFields(output: string): string {
 	return output.replace(/^time="[^"]*" level=\w+ msg="(.*)"$/gm, (_, message: string) =>
 		message.replaceAll('\\"', '"'),

@@ -21,14 +21,14 @@ export class DockerCli {
 		this.#env = withSharedSsh(host === undefined ? env : { ...env, DOCKER_HOST: host, DOCKER_CONTEXT: undefined });
 	}
 
-	/** Aborts when the host stops responding. */
+	/** A signal that is aborted when the host stops responding. */
 	get lost(): AbortSignal {
 		return this.#lost.signal;
 	}
 
 	/**
-	 * Runs a command to completion. It has no standard input by default, so that Compose's prompt to delete a changed
-	 * volume is declined.
+	 * Runs a command to completion. Unless `input` is passed, the command has no standard input, so that Compose's prompt
+	 * to delete a changed volume is declined.
 	 */
 	async run(
 		args: readonly string[],
@@ -37,7 +37,8 @@ export class DockerCli {
 	): Promise<{ stdout: string; stderr: string }> {
 		const cancelSignal = AbortSignal.any([this.#lost.signal, ...(signal ? [signal] : [])]);
 		const child = execa("docker", args, {
-			// The default attestation contains the build time, so an unchanged image would get a new ID.
+			// Disable buildx's default attestation, because it contains the build time and would give an unchanged image a
+			// new ID.
 			env: { BUILDX_NO_DEFAULT_ATTESTATIONS: "1", ...this.#env, COMPOSE_REMOVE_ORPHANS: "false" },
 			extendEnv: false,
 			...(input === undefined ? { stdin: "ignore" } : { input }),
@@ -46,8 +47,8 @@ export class DockerCli {
 			cancelSignal,
 		});
 
-		// Kill the whole group, because Compose would wait for a dead SSH connection to close its streams, and would keep
-		// ours open meanwhile.
+		// If the host is lost, kill the whole process group. Otherwise, Compose would wait for its dead SSH connection and
+		// keep its output streams open, so this call would not return.
 		const killGroup = () => child.pid !== undefined && signalGroup(child.pid, "SIGKILL");
 		this.#lost.signal.addEventListener("abort", killGroup);
 		const result = await child;
@@ -61,7 +62,7 @@ export class DockerCli {
 		throw deployError(lastLines || `docker terminated with ${result.signal ?? `exit code ${result.exitCode}`}`);
 	}
 
-	/** Aborts all commands, because they have no timeout of their own. */
+	/** Aborts all running commands. They have no timeout, so they would otherwise wait for the host forever. */
 	markHostLost(): void {
 		this.#lost.abort(deployError("the host is not responding"));
 	}

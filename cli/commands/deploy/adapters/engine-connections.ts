@@ -4,14 +4,16 @@ import { signalGroup } from "../../../../lib/process/group.ts";
 import type { DockerCli } from "./docker-cli.ts";
 
 /**
- * Connects to Docker's API through `docker system dial-stdio`. Connections are kept alive, so that polling does not
- * start a new process each time.
+ * An HTTP agent that connects to Docker's API through `docker system dial-stdio`, which relays its standard input and
+ * output to the engine. Each connection is one process. Connections are kept alive, so that polling does not start a
+ * new process each time.
  */
 export class EngineConnections extends Agent {
 	readonly #cli: DockerCli;
 
 	constructor(cli: DockerCli) {
-		// By default, sshd allows ten sessions per connection, and Compose needs some of them.
+		// Use at most four connections. Over SSH, each one is a session, and by default sshd allows only ten, some of which
+		// Compose needs.
 		super({ keepAlive: true, maxSockets: 4 });
 		this.#cli = cli;
 	}
@@ -20,7 +22,8 @@ export class EngineConnections extends Agent {
 		const child = this.#cli.open(["system", "dial-stdio"], (reason) => connection.destroy(new Error(reason)));
 		const connection: Duplex = new Duplex({
 			read: () => child.stdout.resume(),
-			// A write fails only if the process has exited, and that is already reported with its reason.
+			// Ignore write errors. They occur only if the process has exited, which the callback above reports with its
+			// reason.
 			write: (chunk: Buffer, _encoding, done) => child.stdin.write(chunk, () => done()),
 			destroy(error, done) {
 				if (child.pid !== undefined && child.exitCode === null) signalGroup(child.pid, "SIGKILL");
@@ -29,7 +32,7 @@ export class EngineConnections extends Agent {
 		});
 		child.stdout.on("data", (chunk: Buffer) => connection.push(chunk));
 
-		// Node calls these TCP socket methods when it keeps a connection alive.
+		// Node calls these TCP socket methods when it keeps a connection alive, so provide stubs for them.
 		const ignore = () => connection;
 		return Object.assign(connection, { setKeepAlive: ignore, setTimeout: ignore, ref: ignore, unref: ignore });
 	}

@@ -14,7 +14,10 @@ export class Engine {
 	readonly #connections: Agent;
 	readonly #lost: AbortSignal;
 
-	/** Aborting `lost` fails all calls, so that the rollback of other hosts does not wait for this one. */
+	/**
+	 * `name` identifies the host in error messages. Once `hostLost` is aborted, all calls fail immediately, so that the
+	 * rollback of other hosts does not wait for this one.
+	 */
 	constructor(connections: Agent, name: string, lost = new AbortController().signal) {
 		this.#name = name;
 		this.#connections = connections;
@@ -38,7 +41,7 @@ export class Engine {
 		return this.#json<Image>("GET", `/images/${encodeURIComponent(name)}/json`).catch(ignoreNotFound);
 	}
 
-	/** Returns false if the image no longer exists. */
+	/** Adds a name (`REPOSITORY:TAG`) to an image. Returns false if the image no longer exists. */
 	async tagImage(id: string, name: string): Promise<boolean> {
 		const [repository, tag] = name.split(":");
 		const response = await this.#call("POST", `/images/${id}/tag?repo=${repository}&tag=${tag}`).catch(ignoreNotFound);
@@ -71,11 +74,13 @@ export class Engine {
 		return Date.parse((await this.#json<{ SystemTime: string }>("GET", "/info")).SystemTime);
 	}
 
+	/** Returns the last non-empty lines that a container has logged since `sinceMs`, from both stdout and stderr. */
 	async lastLogLines(id: string, sinceMs = 0): Promise<readonly string[]> {
 		const query = `stdout=1&stderr=1&tail=${logLinesMax}&since=${sinceMs / 1_000}`;
 		let rest = await this.#call("GET", `/containers/${id}/logs?${query}`);
 
-		// Without a TTY, each frame begins with an 8-byte header that contains its stream and length.
+		// Without a TTY, Docker sends the log in frames. Each has an 8-byte header: the stream's number (0 to 2), three
+		// zero bytes, and the length. With a TTY, the log is plain text, so the loop leaves all of it in `rest`.
 		const frames: Buffer[] = [];
 		while (rest.length >= 8 && rest.readUInt32LE(0) <= 2) {
 			const end = 8 + rest.readUInt32BE(4);
@@ -89,6 +94,7 @@ export class Engine {
 			.filter((line) => line.trim() !== "");
 	}
 
+	/** Creates a container, and returns its ID. */
 	async create(name: string, description: object): Promise<string> {
 		return (await this.#json<{ Id: string }>("POST", `/containers/create?name=${name}`, description)).Id;
 	}
@@ -174,6 +180,7 @@ export class Engine {
 	}
 }
 
+/** Returns how long a stop request may take, which includes the time that the container gets to shut down. */
 function stopTimeoutMs({ StopTimeout = 0 }: Container["Config"]): number {
 	return responseTimeoutMs + 1_000 * Math.max(0, StopTimeout);
 }

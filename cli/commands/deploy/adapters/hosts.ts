@@ -22,10 +22,12 @@ export interface Host {
 	/** Returns the containers of the project or of one service, excluding those from `docker compose run`. */
 	containers(service?: string): Promise<readonly Container[]>;
 	/**
-	 * Asks the host to start the service again if the connection to this command is lost before `endGuard`. Has no effect
-	 * with a separate agent.
+	 * Announces that a service's containers are about to be recreated. If the connection to this command is lost before
+	 * `endGuard` is called, the host's disco container starts the service again (see rescue.ts). Has no effect with a
+	 * separate agent.
 	 */
 	guard(service: string, recreation: Omit<Recreation, "labels">): Promise<void>;
+	/** Announces that the recreation has finished. */
 	endGuard(): Promise<void>;
 }
 
@@ -34,6 +36,7 @@ interface HostOptions {
 	readonly context: Context;
 	readonly composeOptions: readonly string[];
 	readonly env: Readonly<Record<string, string | undefined>>;
+	/** The agent that -http-addr specifies. If undefined, the agent in the host's disco container is used. */
 	readonly separateAgent: DeployAgent | undefined;
 	/** Collects everything that the caller must close, even after a failure. */
 	readonly opened: { close(): unknown }[];
@@ -51,6 +54,8 @@ export async function connectHosts(
 		connect(addresses[0], options),
 		...addresses.slice(1).map((each) => connect(each, options)),
 	] as const;
+
+	// Wait for every attempt before failing, so that all connections are in `opened` when the caller closes them.
 	await Promise.allSettled(attempts);
 	const hosts = await Promise.all(attempts);
 

@@ -2,7 +2,13 @@ import { type Client, isClientError, isHttpStatus } from "../../../../client/ind
 import { serviceMaintenancePrefix } from "../../../../lib/api/index.ts";
 import { replacementReason } from "../../../../lib/catalog/deployments.ts";
 
-/** `drain` expires soon after the command exits, `hold` ends with the command, and `pause` lasts until the next run. */
+/**
+ * The reason for an instance's maintenance, which determines when it ends:
+ * - `drain`: the container is about to be removed. This expires soon after the command exits.
+ * - `hold`: the balancers hold requests while the container is recreated. This ends when the command exits.
+ * - `pause`: a failed container is kept for inspection. This lasts until the next deployment, or at most 20 days.
+ * - `off` ends the maintenance.
+ */
 export type MaintenanceMode = "drain" | "hold" | "pause" | "off";
 
 const ttls = { drain: "15s", hold: "15s", pause: "480h" };
@@ -10,7 +16,8 @@ const renewMs = 3_000;
 
 /**
  * Takes instances out of rotation with a maintenance check that has a TTL. The registrator leaves the check alone while
- * we renew it, and removes it once it expires, so that a killed command never leaves a route without an instance.
+ * we renew it, and removes it once it expires. So if the command is killed, its instances return to rotation by
+ * themselves.
  */
 export class Maintenance {
 	readonly #agent: Client["agent"];
@@ -30,6 +37,7 @@ export class Maintenance {
 
 		for (const id of ids) {
 			const check = checks[maintenanceCheckId(id)];
+			// Only a deployment's checks have this note, so skip any other maintenance, which belongs to an operator.
 			if (check !== undefined && check.Notes !== replacementReason) continue;
 
 			if (mode === "off") {
@@ -62,17 +70,18 @@ export class Maintenance {
 		};
 		try {
 			await this.#agent.registerCheck({ ...check, Status: "critical" });
-			// A re-registered check keeps its previous output, which may say that it has expired.
+			// Update the check, because a re-registered one keeps its previous output, which may say that it has expired.
 			await this.#agent.failCheck(check.ID);
 		} catch (error) {
-			// The instance's container may have exited in the meantime.
-			if (!isHttpStatus(error, 404) && id in (await this.#agent.services())) throw error;
+			// Ignore the error if the instance no longer exists. Its container may have exited in the meantime.
+			const isInstanceGone = isHttpStatus(error, 404) || !(id in (await this.#agent.services()));
+			if (!isInstanceGone) throw error;
 		}
 	}
 
 	#renew(): void {
 		for (const id of this.#modes.keys()) {
-			// A failed renewal is retried at the next interval, and a removed container needs no renewal.
+			// Ignore failed requests: the renewal is retried at the next interval, and a removed container needs none.
 			void this.#agent.failCheck(maintenanceCheckId(id)).catch((error: unknown) => {
 				if (!isClientError(error)) throw error;
 			});

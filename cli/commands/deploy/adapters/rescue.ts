@@ -3,45 +3,72 @@ import { type Container, finalName, isUnstarted } from "../plan/container.ts";
 import { planRescue, type Recreation } from "../plan/rescue.ts";
 import type { Engine } from "./engine.ts";
 
+/**
+ * Restarts a service that an interrupted `disco deploy` has left stopped. This runs in the host's disco container.
+ *
+ * Compose recreates a container in these steps: it creates the new container under a temporary name, stops and removes
+ * the old one, renames the new one, and starts it. If `disco deploy` is killed or disconnected along the way, the
+ * service may be left without a running container.
+ */
+
 const pollMs = 200;
 /**
- * Compose keeps working after `disco deploy` is killed. We assume that it has stopped once no container has changed for
- * this long.
+ * Compose may keep working after `disco deploy` is killed, and we must not interfere with it. We assume that it has
+ * stopped once none of the service's containers has changed for this long.
  */
 const stalledMs = 3_000;
 
 /**
- * Starts a service again if the connection to `disco deploy` was lost between stopping and starting it. Runs on the
- * host.
+ * Waits until Compose has stopped making progress, and then starts the containers that `planRescue` selects. Repeats
+ * this until the recreation is complete or the time is up.
  */
 export async function rescue(recreation: Recreation, engine: Engine, clock: Clock): Promise<void> {
-	let last = { state: "", sinceMs: clock.monotonicMs() };
-	const deadlineMs = last.sinceMs + recreation.graceMs + 3 * stalledMs;
+	let lastSnapshot = "";
+	let lastChangeAtMs = clock.monotonicMs();
+
+	// Allow time for the old containers to stop, and then for a few attempts.
+	const deadlineMs = lastChangeAtMs + recreation.graceMs + 3 * stalledMs;
 
 	while (clock.monotonicMs() < deadlineMs) {
 		const containers = await engine.containers(recreation.labels);
-		const state = containers.map(({ Id, Name, State }) => `${Id} ${Name} ${State.Status}`).join();
-		if (state !== last.state) last = { state, sinceMs: clock.monotonicMs() };
-
-		if (clock.monotonicMs() - last.sinceMs >= stalledMs) {
-			// A successor is always created before its predecessor is stopped.
-			if (!containers.some(isUnstarted)) return;
-			for (const container of planRescue(recreation, containers)) await start(container, containers, engine);
+		const snapshot = containers.map(({ Id, Name, State }) => `${Id} ${Name} ${State.Status}`).join();
+		if (snapshot !== lastSnapshot) {
+			lastSnapshot = snapshot;
+			lastChangeAtMs = clock.monotonicMs();
 		}
+
+		const hasStalled = clock.monotonicMs() - lastChangeAtMs >= stalledMs;
+		if (hasStalled) {
+			// The new container is created before the old one is stopped. So if no container is waiting for its first start,
+			// the recreation has either not begun or is complete, and there is nothing to rescue.
+			if (!containers.some(isUnstarted)) return;
+
+			for (const container of planRescue(recreation, containers))
+				await startUnderFinalName(container, containers, engine);
+		}
+
 		await pause(pollMs, clock);
 	}
 }
 
-/** Starts a container, and removes the stopped container that competes for its name. Both have the same volumes. */
-async function start(container: Container, all: readonly Container[], engine: Engine): Promise<void> {
+/**
+ * Starts a container under its final name, and removes its counterpart: the new container if this is the old one, and
+ * vice versa. Removing the counterpart loses no data, because both containers have the same volumes.
+ */
+async function startUnderFinalName(container: Container, all: readonly Container[], engine: Engine): Promise<void> {
 	const name = finalName(container);
-	const rival = all.find((other) => other !== container && finalName(other) === name);
+	const counterpart = all.find((other) => other !== container && finalName(other) === name);
 
-	// If Compose is only slow, it still cannot remove a running container, so one of the two always remains.
-	if (container.Name === name) await engine.start(container.Id);
-	if (rival !== undefined) await engine.stopAndRemove(rival);
-	if (container.Name === name) return;
+	if (container.Name === name) {
+		// Start this container before removing the other one. Compose may be slow rather than dead, and may still try to
+		// remove this container. It cannot remove a running one, so the service never loses both.
+		await engine.start(container.Id);
+		if (counterpart !== undefined) await engine.stopAndRemove(counterpart);
+		return;
+	}
 
+	// The container still has its temporary name, so the counterpart must be removed first to free the final name.
+	if (counterpart !== undefined) await engine.stopAndRemove(counterpart);
 	await engine.rename(container.Id, name);
 	await engine.start(container.Id);
 }

@@ -6,22 +6,31 @@ import { errorCode } from "../../../../lib/errors.ts";
 import type { CommandIo } from "../../../command.ts";
 import { sshWrapper } from "./ssh-wrapper.ts";
 
+/**
+ * Makes all `docker` commands for one host share a single SSH connection. A script named `ssh` (see ssh-wrapper.ts) is
+ * written to a temporary directory, which is put first on the PATH. That directory also holds ssh's control socket.
+ */
+
 type Environment = CommandIo["env"];
 
-/** A socket path can be at most 103 bytes long on macOS, and ssh treats spaces and `%` specially. */
+/**
+ * Matches a temporary directory that is suitable for the control socket. It must be short, because a socket path can be
+ * at most 103 bytes long on macOS, and simple, because ssh treats spaces and `%` specially.
+ */
 const usableParent = /^\/[\w./-]{1,27}$/;
 const unwritableCodes = ["EACCES", "ENOENT", "ENOSPC", "EPERM", "EROFS"];
 const stopTimeoutMs = 1_000;
 
 /**
- * Removes the directory once its input closes, which happens even after `kill -9`. The pause lets an ssh that has just
- * started bind its socket.
+ * A background script that removes the directory when its standard input closes, which happens even if this process is
+ * killed with `kill -9`. It removes the wrapper first, and then pauses so that an ssh that has just started can still
+ * bind its socket.
  */
 const janitorScript = 'read -r _; [ -d "$1" ] || exit 0; rm -f "$1/ssh"; sleep 2; rm -rf "$1"';
 
 /**
- * Each host has its own directory, because ssh would use the same socket name for identical addresses behind different
- * jump hosts.
+ * The wrapper's directory for each value of DOCKER_HOST, or undefined if it could not be created. Hosts do not share a
+ * directory, because ssh would use the same socket name for identical addresses behind different jump hosts.
  */
 const directories = new Map<string | undefined, string | undefined>();
 
@@ -54,7 +63,9 @@ function createDirectory(env: Environment, path: string): string | undefined {
 		throw error;
 	}
 
-	if (![...directories.values()].some(Boolean)) process.once("exit", () => removeDirectories(env));
+	const isFirstDirectory = ![...directories.values()].some(Boolean);
+	if (isFirstDirectory) process.once("exit", () => removeDirectories(env));
+
 	spawn("/bin/sh", ["-c", janitorScript, "disco-ssh-janitor", directory], {
 		env: { PATH: path },
 		stdio: ["pipe", "ignore", "ignore"],
@@ -66,8 +77,8 @@ function createDirectory(env: Environment, path: string): string | undefined {
 }
 
 /**
- * Tells each shared connection to close after its last session, and removes the directories. An unresponsive connection
- * closes through its own timeouts.
+ * Requests that each shared connection close after its last session, and removes the directories. An unresponsive
+ * connection closes by itself when its timeouts expire.
  */
 function removeDirectories(env: Environment): void {
 	for (const directory of directories.values()) {

@@ -1,11 +1,11 @@
 /**
- * sshd allows ten sessions per connection by default. We leave one spare, because a session ends later on the server
- * than here.
+ * The maximum number of concurrent sessions on the shared connection. sshd allows ten by default. We use one fewer,
+ * because the server may still count a session that has already ended on this side.
  */
 const sessionsMax = 9;
 /**
- * A command waits this many tenths of a second for a free session. After that, ssh opens a new connection if sshd
- * rejects the session.
+ * How many times a command waits 0.1 seconds for a free session. After that it runs anyway, and ssh opens a separate
+ * connection if sshd rejects the session.
  */
 const waitsMax = 50;
 
@@ -16,18 +16,20 @@ const waitsMax = 50;
 const sharingOptions = "-o ControlMaster=auto -o ControlPersist=5 -o ServerAliveInterval=5 -o ServerAliveCountMax=5";
 
 /**
- * Returns a script named `ssh` that runs the user's own ssh from `path`, with a control socket in `directory`.
+ * Returns a shell script to be installed as `ssh`. It runs the real ssh from `path`, with a control socket in
+ * `directory`.
  *
- * Compose opens one connection per image, all at the same time, so the script also queues the sessions. The file
- * `slot.N` contains the ID of the process that uses session N. When that process has exited, the first process to
- * create `slot.N.ID` takes over. Zombies count as exited, because CI containers often have no init process.
+ * Compose opens one session per image, all at the same time, so the script also limits the number of concurrent
+ * sessions. Each session occupies a slot, and the file `slot.N` contains the ID of the process that holds slot N. Once
+ * that process has exited, the waiting processes race to create `slot.N.ID` exclusively (`set -C`), and the winner
+ * takes the slot. Zombies count as exited, because CI containers often have no init process to reap them.
  */
 export function sshWrapper(directory: string, path: string): string {
 	return `#!/bin/sh
 PATH=${quote(path)}
 directory=${quote(directory)}
 
-# Other uses of ssh, such as those of git, stay as they are. So does a connection that the user already shares.
+# Other uses of ssh, such as git's, run unchanged. So does a connection that the user's own configuration already shares.
 case "$*" in *dial-stdio*) ;; *) exec ssh "$@" ;; esac
 if ssh -O check "$@" </dev/null >/dev/null 2>&1; then exec ssh "$@"; fi
 
@@ -53,7 +55,7 @@ until take_slot 2>/dev/null || [ $waits = ${waitsMax} ] || [ ! -e "$directory/ss
 	sleep 0.1
 done
 
-# Compose finishes its step after disco deploy was killed, but the directory is about to be removed.
+# If disco deploy was killed, the directory is being removed, so Compose finishes its step without sharing.
 [ -e "$directory/ssh" ] || exec ssh "$@"
 exec ssh ${sharingOptions} -o "ControlPath=$directory/%C" "$@"
 `;

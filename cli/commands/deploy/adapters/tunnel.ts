@@ -1,4 +1,7 @@
-/** Tunnels `DeployAgent` calls through `docker exec` as JSON lines, so that no token leaves disco's container. */
+/**
+ * Sends `DeployAgent` calls through `docker exec` as JSON lines, so that no ACL token has to leave the host's disco
+ * container. `openTunnel` runs in the `disco deploy` command, and `serveTunnel` is the other end, inside the container.
+ */
 
 import { existsSync, readFileSync } from "node:fs";
 import { Agent } from "node:http";
@@ -18,15 +21,17 @@ import { Engine } from "./engine.ts";
 import { Maintenance } from "./maintenance.ts";
 import { rescue } from "./rescue.ts";
 
-/**
- * Increases whenever the command needs something new from `Tunnel`. The container still supports `disco deploy` 0.5.0.
- */
+/** The version of the tunnel's protocol. Increase it whenever the command needs something new from `Tunnel`. */
 const protocol = 3;
+/** The oldest version that `serveTunnel` accepts. It is the one that disco 0.5.0 uses. */
 const oldestProtocol = 2;
 /** Both ends send an empty line this often, and give up after `silenceMs` without a line. */
 const heartbeatMs = 2_000;
 const silenceMs = 30_000;
-/** During a recreation, the host gives up sooner, because the balancers hold requests for only 15 seconds. */
+/**
+ * During a recreation, the container detects a lost connection sooner. It must restart the service before the held
+ * requests time out, which happens after 15 seconds.
+ */
 const guardedSilenceMs = 10_000;
 
 interface Tunnel extends DeployAgent {
@@ -50,6 +55,7 @@ export function openTunnel(cli: DockerCli, container: string, hostName: string):
 		cli.markHostLost();
 	}, silenceMs);
 
+	// Closes the tunnel, and fails all pending and future calls with the first reason.
 	function end(reason: string): void {
 		failure ??= /unknown command/.test(reason)
 			? "this version does not support disco deploy; upgrade its container"
@@ -105,8 +111,8 @@ export function openTunnel(cli: DockerCli, container: string, hostName: string):
 }
 
 /**
- * Serves calls inside disco's container until the command disconnects. It then releases the command's holds and lock,
- * and starts any service that was left stopped.
+ * Serves calls inside disco's container until the command disconnects. It then releases the held requests and the
+ * project's lock, and starts any service that was left stopped.
  */
 export async function serveTunnel(version: number, io: CommandIo): Promise<void> {
 	if (version < oldestProtocol || version > protocol)
@@ -145,7 +151,8 @@ export async function serveTunnel(version: number, io: CommandIo): Promise<void>
 		clearTimeout(silence);
 		process.stdin.destroy();
 
-		// The lock is released last, so that the next run waits for the rescue.
+		// `agent.close` releases the lock, so it comes after the rescue. The next deployment thus waits until the rescue is
+		// done.
 		const cleanups = [maintenance.close(), rescueLocally(unfinished, io)];
 		await Promise.allSettled(cleanups);
 		await agent.close();
@@ -156,8 +163,8 @@ export async function serveTunnel(version: number, io: CommandIo): Promise<void>
 }
 
 /**
- * Runs the rescue through Docker's socket, if the container already has access to it. Nothing is sent to a socket proxy
- * at a TCP address.
+ * Rescues an interrupted recreation through Docker's Unix socket. Does nothing if the container reaches Docker at a TCP
+ * address, which is usually a socket proxy.
  */
 async function rescueLocally(recreation: Recreation | null, { env }: CommandIo): Promise<void> {
 	if (recreation === null) return;
@@ -169,8 +176,8 @@ async function rescueLocally(recreation: Recreation | null, { env }: CommandIo):
 }
 
 /**
- * Returns a client that uses a tool's token. Every disco-edge machine has these tokens, even if it has no management
- * token. disco-all has no tokens.
+ * Returns a client that uses the token of a tool, such as the balancer. Every disco-edge machine has these tokens, even
+ * if it has no management token. disco-all has no token files, so there the client is configured from the environment.
  */
 function toolClient(tool: string, { env }: CommandIo) {
 	const tokenFile = `/data/agent/cluster/${tool}.token`;

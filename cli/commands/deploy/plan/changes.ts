@@ -16,11 +16,13 @@ export function findChanges(versions: Versions): Changes {
 	const before = parseContainerEnv(container.Config);
 	const declared = Object.entries(service.definition.environment ?? {}).filter(([, value]) => value !== null);
 
-	// If the image has changed, a variable that the user removed cannot be distinguished from one that the previous image
-	// set.
+	// A container's environment combines the image's variables with those in the Compose file. If the image has changed,
+	// a variable that the user removed cannot be distinguished from one that the previous image set. In that case,
+	// compare only the variables that the Compose file declares now.
 	const isSameImage = container.Image === image?.Id;
-	const after = { ...(isSameImage && parseContainerEnv(image.Config)), ...Object.fromEntries(declared) };
-	const names = Object.keys({ ...(isSameImage && before), ...after });
+	const imageVariables = isSameImage ? parseContainerEnv(image.Config) : {};
+	const after = { ...imageVariables, ...Object.fromEntries(declared) };
+	const names = Object.keys(isSameImage ? { ...before, ...after } : after);
 
 	return { variables: names.filter((name) => before[name] !== after[name]).sort(), mounts: changedMounts(versions) };
 }

@@ -42,12 +42,14 @@ export interface Container {
 	readonly NetworkSettings: { readonly Networks: Readonly<Record<string, Readonly<Record<string, unknown>>>> };
 }
 
-/** A port of a container, as the agent has registered it. */
+/** A service instance in the agent. The registrator registers one for each port of a container. */
 export interface Instance {
 	readonly id: string;
 	readonly service: string;
+	/** The container's name. */
 	readonly container: string;
 	readonly hasRoute: boolean;
+	/** Whether it has a route for HTTP, as opposed to only TCP or TLS routes. */
 	readonly isHttp: boolean;
 	/** Whether Docker's health check has no result yet. This does not count as a failing check. */
 	readonly isStarting: boolean;
@@ -68,7 +70,10 @@ export const listNames = (containers: readonly Container[]) => containers.map(({
 export const isAmong = (containers: readonly Container[], { Id }: Container) =>
 	containers.some((each) => each.Id === Id);
 
-/** Returns the name without the prefix that a successor has until its predecessor is removed. */
+/**
+ * Returns the name that a container has once its recreation is complete. Compose gives a new container a temporary
+ * prefix of 12 hex digits until the old one is removed.
+ */
 export const finalName = ({ Name }: Container) => Name.replace(/^[0-9a-f]{12}_/, "");
 
 export function instancesOf(containers: readonly Container[], instances: readonly Instance[]): readonly Instance[] {
@@ -80,7 +85,7 @@ export function parseContainerEnv(config: ContainerConfig | null | undefined): R
 	return Object.fromEntries(pairs.map(([name = "", value = ""]) => [name, value]));
 }
 
-/** Returns the addresses of the running containers, as text that can be compared. */
+/** Returns the IP addresses of the running containers as one sorted string, so that a change is easy to detect. */
 export function listAddresses(containers: readonly Container[]): string {
 	const endpoints = containers
 		.filter(isRunning)
@@ -90,8 +95,8 @@ export function listAddresses(containers: readonly Container[]): string {
 }
 
 /**
- * Lists the images of these containers. A container that was restored after its tag had moved may have only an image
- * ID.
+ * Lists the images of these containers for a message. A restored container may refer to its image only by ID, if the
+ * tag now points to another image; such an ID is shortened.
  */
 export function listImages(containers: readonly Container[]): string {
 	const names = containers.map(({ Config }) => Config.Image.replace(/^sha256:(\w{12})\w+$/, "$1"));

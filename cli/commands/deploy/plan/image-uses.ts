@@ -14,6 +14,7 @@ export interface ImageUse {
 	readonly service: Service;
 	readonly kind: "service" | "hook" | "volume";
 	readonly platform: string | undefined;
+	/** A Compose `pull_policy`, such as `missing` or `always`. */
 	readonly policy: string;
 	/** The service that can build the image. It may differ from `service`. */
 	readonly builder: Service | undefined;
@@ -51,13 +52,14 @@ export function listImageUses(project: Project): readonly ImageUse[] {
 			};
 		};
 
-		// The source of an image volume may also be the name of a service that builds an image.
-		const volumeImages = volumes
-			.filter(({ type }) => type === "image")
-			.map(({ source = "" }) => builders.find(({ image }) => image === `${project.name}-${source}`)?.image ?? source);
+		// The source of an image volume is either an image's name, or the name of a service that builds the image.
+		const resolveSource = (source: string) =>
+			builders.find(({ image }) => image === `${project.name}-${source}`)?.image ?? source;
+		const volumeImages = volumes.filter(({ type }) => type === "image").map(({ source = "" }) => resolveSource(source));
 
 		return [
 			use("service", service.image, policy),
+			// A service's `pull_policy: build` does not apply to the images of its hooks.
 			...hookImages(service).map((image) => use("hook", image, policy === "build" ? "missing" : policy)),
 			...volumeImages.map((image) => use("volume", image, "missing")),
 		];

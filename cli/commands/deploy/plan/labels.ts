@@ -4,10 +4,14 @@ import type { Versions } from "./mounts.ts";
 type Labels = readonly (readonly [name: string, value: string])[];
 
 export const routeLabel = /^SERVICE_(?:\d+_)?ROUTE(?:_\d+)?$/i;
+/** Matches the route labels of nginx-proxy and caddy-docker-proxy, which disco also understands. */
 const foreignRouteLabel = /^(?:VIRTUAL_HOST|caddy(?:_\d+)?)$/;
 const traefikRule = /^traefik\.\w+\.routers\..+\.rule$/i;
 
-/** Returns the new version's non-empty environment variables and labels. The registrator reads both. */
+/**
+ * Returns the new version's non-empty environment variables and labels as one list, because the registrator treats both
+ * as labels.
+ */
 export function newLabels({ service: { definition }, image }: Versions): Labels {
 	const all = {
 		...parseContainerEnv(image?.Config),
@@ -29,6 +33,7 @@ export function claimsSameRoute(versions: Versions, { Config }: Container): bool
 	return present.some((address) => wanted.includes(address));
 }
 
+/** Returns the addresses in route labels, normalized for comparison. A Traefik rule counts as one address. */
 function listRouteAddresses(labels: Labels): readonly string[] {
 	return labels.flatMap(([name, value]) => {
 		if (traefikRule.test(name)) return value;

@@ -4,18 +4,24 @@ import type { Service } from "./project.ts";
 
 /** The new and the previous version of a service on one host. */
 export interface Versions {
+	/** The new version: its definition and its image. */
 	readonly service: Service;
 	readonly image: Image | undefined;
+	/** The previous version. */
 	readonly containers: readonly Container[];
 }
 
 type Mount = Container["Mounts"][number];
 
+/** Normalizes a path in a container, and drops a suffix with options, as in `/tmp:size=1m`. */
 const normalizePath = (path: string) => posix.resolve("/", path.replace(/:.*/, ""));
 const isWritable = ({ Type, RW }: Mount) => RW && Type !== "tmpfs";
 const mountSource = ({ Name, Source }: Mount) => Name ?? Source;
 
-/** Returns the paths at which either version may store data. */
+/**
+ * Returns the paths at which either version may store data. The paths of `volumes_from` are unknown, so each such entry
+ * is returned as a description instead.
+ */
 export function writablePaths(versions: Versions): readonly string[] {
 	const { volumes = [], volumes_from = [] } = versions.service.definition;
 	const declared = volumes.filter(({ type, read_only }) => !read_only && type !== "tmpfs" && type !== "image");
@@ -30,7 +36,10 @@ export function writablePaths(versions: Versions): readonly string[] {
 	return [...new Set(paths), ...lenders.map((lender) => `the volumes of ${lender}`)];
 }
 
-/** Returns the paths at which the new version gets an anonymous volume. */
+/**
+ * Returns the paths at which the new version gets an anonymous volume: those that the Compose file declares without a
+ * source, and the image's volumes at which nothing else is mounted.
+ */
 export function anonymousVolumes({ service, image }: Versions): readonly string[] {
 	const { volumes = [], tmpfs = [] } = service.definition;
 	const declared = volumes.filter(({ type, source }) => type === "volume" && !source).map(({ target }) => target);
@@ -40,7 +49,10 @@ export function anonymousVolumes({ service, image }: Versions): readonly string[
 	return [...declared, ...fromImage].map(normalizePath);
 }
 
-/** Returns whether two running containers of the same image already write to the mount at this path. */
+/**
+ * Returns whether two running containers of the same image already write to the mount at this path. If so, the
+ * application evidently tolerates concurrent writers.
+ */
 export function isSharedAlready(path: string, { containers }: Versions, peers: readonly Container[]): boolean {
 	return containers.filter(isRunning).some((own) => {
 		const mount = own.Mounts.find(({ Destination }) => Destination === path);
@@ -62,7 +74,7 @@ export function findSharedData({ service }: Versions, container: Container): str
 	const writable = (service.definition.volumes ?? []).filter(({ read_only }) => !read_only);
 	const sources = writable.flatMap(({ target }) => service.sources.get(target) ?? []).map(withoutTrailingSlash);
 
-	// Docker's socket and the like are mounted by unrelated services.
+	// Ignore sockets, such as Docker's, because unrelated services mount them and they contain no data.
 	const mounted = container.Mounts.filter(isWritable).map((mount) => configuredSource(container, mount));
 	return mounted.find((source) => sources.includes(source) && !source.endsWith(".sock"));
 }
@@ -89,14 +101,20 @@ export function changedMounts(versions: Versions): readonly string[] {
 
 	const differing = declared.filter(({ target, source, read_only = false }) => {
 		const mount = before.Mounts.find(({ Destination }) => Destination === normalizePath(target));
-		if (mount === undefined || mount.RW === read_only) return true;
-		return Boolean(source) && ![configuredSource(before, mount), mount.Source].includes(service.sources.get(target));
+		if (mount === undefined) return true;
+
+		const hasOtherAccess = mount.RW === read_only;
+		const previousSources = [configuredSource(before, mount), mount.Source];
+		const hasOtherSource = Boolean(source) && !previousSources.includes(service.sources.get(target));
+		return hasOtherAccess || hasOtherSource;
 	});
 
 	const kept = [
 		...(service.definition.volumes ?? []).map(({ target }) => normalizePath(target)),
 		...anonymousVolumes(versions),
 	];
+
+	// With `volumes_from`, we do not know all mounts of the new version, so none is reported as removed.
 	const isBorrowed = service.definition.volumes_from !== undefined;
 	const dropped = before.Mounts.filter(
 		(mount) => isWritable(mount) && !isBorrowed && !kept.includes(mount.Destination),
@@ -106,9 +124,11 @@ export function changedMounts(versions: Versions): readonly string[] {
 }
 
 /**
- * Returns the volume's name, or the host path as Compose specified it, because Docker Desktop reports a different path.
+ * Returns a mount's source: the volume's name, or the host path as Compose specified it. The path in `Source` is only a
+ * fallback, because Docker Desktop reports a different path there.
  */
 function configuredSource({ HostConfig }: Container, { Name, Source = "", Destination }: Mount): string {
+	// Each bind has the form SOURCE:TARGET or SOURCE:TARGET:OPTIONS.
 	const binds = (HostConfig.Binds ?? []).map((bind) => /^(.+?):(\/[^:]*)(?::[^:]*)?$/.exec(bind) ?? []);
 	const fromBinds = binds.find(([, , target = ""]) => normalizePath(target) === Destination)?.[1];
 	const fromMounts = HostConfig.Mounts?.find(({ Target }) => normalizePath(Target) === Destination)?.Source;
@@ -125,7 +145,7 @@ function nextSource(versions: Versions, container: Container, { Type, Destinatio
 	const declared = [...service.sources].find(([target]) => normalizePath(target) === Destination);
 	if (declared !== undefined) return withoutTrailingSlash(declared[1]);
 
-	// Compose hands a volume over only between containers of the same service.
+	// Compose passes an anonymous volume on to the new container only within the same service, so not after a rename.
 	const inherits = Type === "volume" && serviceName(container) === service.name;
 	return !inherits && anonymousVolumes(versions).includes(Destination) ? "a new anonymous volume" : undefined;
 }

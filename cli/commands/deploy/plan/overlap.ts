@@ -3,8 +3,8 @@ import { newLabels, routeLabel } from "./labels.ts";
 import { anonymousVolumes, isSharedAlready, type Versions, writablePaths } from "./mounts.ts";
 
 /**
- * Returns why the two versions must not run at the same time, or undefined if they may. `peers` are the containers to
- * check for evidence that the application can share its data.
+ * Returns why the two versions must not run at the same time, or undefined if they may. `peers` are the containers on
+ * the same host; if one of them already writes to the same data, the application can evidently share it.
  */
 export function overlapObstacle(
 	versions: Versions,
@@ -19,6 +19,9 @@ export function overlapObstacle(
 	const advice = "(order: start-first overrides this)";
 	const path = writablePaths(versions).find((each) => !isSharedAlready(each, versions, peers));
 	if (path !== undefined) return `it can write to ${path} ${advice}`;
+
+	// Only the balancer can keep a new container in standby. A service without a route, such as a worker, would be active
+	// twice.
 	return hasRoute ? undefined : `it has no route ${advice}`;
 }
 
@@ -31,6 +34,8 @@ function findConflict(versions: Versions): string | undefined {
 	if (container_name !== undefined) return "it has a container_name";
 	if (network_mode === "host") return "it uses the host's network";
 	if (network_mode.includes(":")) return "it uses the network of another container";
+
+	// Docker picks a free host port if `published` is empty or 0.
 	if (ports?.some(({ published = "" }) => !/^0?$/.test(published))) return "it publishes a fixed port";
 
 	const hasAddress = Object.values(networks ?? {}).some(
@@ -45,6 +50,7 @@ function findConflict(versions: Versions): string | undefined {
 	const labels = newLabels(versions);
 	if (labels.some(([name]) => /^SERVICE_(?:\d+_)?ID$/i.test(name))) return "it has a fixed SERVICE_ID";
 
+	// An internal TCP name, such as `tcp://db`, points to one instance at a time unless load balancing is enabled for it.
 	const hasTcpName = labels.some(([name, value]) => routeLabel.test(name) && /tcp:\/\/[^:]/i.test(value));
 	const isBalanced = labels.some(
 		([name, value]) => /^SERVICE_.*_BALANCE$/i.test(name) && /^(?:true|1|on|yes)$/i.test(value),

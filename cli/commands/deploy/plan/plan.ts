@@ -31,6 +31,9 @@ export interface HostState {
 	readonly instances: readonly Instance[];
 	/** The services whose containers run nothing but a proxy. */
 	readonly proxies: ReadonlySet<string>;
+	/**
+	 * The services that an earlier run left unfinished, with the short IDs of the containers that a rollback would keep.
+	 */
 	readonly pending: DeploymentProgress["Pending"];
 }
 
@@ -40,8 +43,13 @@ export interface Update {
 	readonly key: string;
 	readonly service: Service;
 	/**
-	 * `start` replaces no container. It creates, starts or scales the service, or checks what an interrupted run left
-	 * behind.
+	 * What the deployment does with the service:
+	 * - `none`: it is up to date.
+	 * - `job`: runs it to completion.
+	 * - `start`: replaces no container. It creates, starts or scales the service, or checks what an interrupted run left
+	 *   behind.
+	 * - `start-first`: starts the new containers next to the old ones, and then switches over.
+	 * - `stop-first`: stops the old containers before it starts the new ones.
 	 */
 	readonly action: "none" | "job" | "start" | "start-first" | "stop-first";
 	/** Why the action is `stop-first`. */
@@ -56,16 +64,23 @@ export interface Update {
 	readonly isResumed: boolean;
 	readonly hasNewImage: boolean;
 	readonly changes: Changes;
-	/** Whether the previous version has a route, and whether the new one must have one. */
+	/** Whether the previous version has a route. */
 	readonly hadRoute: boolean;
+	/** Whether the new version must have a route. */
 	readonly hasRoute: boolean;
-	/** A path at which the new version may migrate data. */
+	/** The first writable path, if any. The new version may migrate the data there. */
 	readonly dataPath: string | undefined;
-	/** Whether the previous image may be unable to read that data. */
+	/**
+	 * Whether the service seems to be a database that gets a new image. The previous image may then be unable to read the
+	 * data.
+	 */
 	readonly isDatabaseUpgrade: boolean;
 	/** Describes the writable mounts whose source would change. */
 	readonly movedData: readonly string[];
-	/** Describes data that a new service would share with an orphan that keeps running. */
+	/**
+	 * Set if this is a new service that would write to the same data as an orphan that keeps running. Describes that
+	 * data.
+	 */
 	readonly rivalWriter: string | undefined;
 }
 
@@ -75,6 +90,7 @@ export function planHost(project: Project, host: HostState): readonly Update[] {
 
 	const containersOf = ({ name }: Service) => host.containers.filter((container) => serviceName(container) === name);
 
+	// A new service may be an orphan under a new name, so match the orphans to the new services.
 	const isNew = (service: Service) =>
 		containersOf(service).length === 0 || `${service.name}@${host.node}` in host.pending;
 	const added = project.services
@@ -97,7 +113,7 @@ export function planHost(project: Project, host: HostState): readonly Update[] {
 		updates.push({ ...update, rivalWriter: versions && findRivalWriter(versions, remaining) });
 	}
 
-	// A job also runs before each change of a service that waits for it.
+	// A job also runs if any service that depends on it changes, directly or through other jobs.
 	const isDue = ({ service, action }: Update): boolean => {
 		const dependents = updates.filter((other) => other.service.definition.depends_on?.[service.name] !== undefined);
 		return action !== "none" || (service.isJob && dependents.some(isDue));
@@ -109,7 +125,10 @@ export function isReplacement(action: Update["action"]): boolean {
 	return action === "start-first" || action === "stop-first";
 }
 
-/** Returns whether the service runs to completion, whether or not another service waits for it. */
+/**
+ * Returns whether the service runs to completion. That is true of a job, which another service waits for, and of a
+ * service without a route whose previous containers have all exited successfully.
+ */
 export function isTask({ action, hasRoute, previous }: Update): boolean {
 	return action === "job" || (!hasRoute && previous.length > 0 && previous.every(hasCompleted));
 }
@@ -123,7 +142,9 @@ export function rollbackObstacle({ service, dataPath, isDatabaseUpgrade }: Updat
 }
 
 interface ServiceTraits {
+	/** Whether a dependency with `restart: true` is being replaced. */
 	readonly mustRestart: boolean;
+	/** Whether the service is part of the application, as opposed to a database. */
 	readonly isApplication: boolean;
 	/** The orphans that the service replaces. */
 	readonly renamed: readonly Container[];
@@ -144,11 +165,13 @@ function planService(
 
 	const outdated = [...renamed, ...own.filter(({ Name }) => mustRestart || host.outdated.has(Name))];
 	const current = containers.filter((container) => !outdated.includes(container));
+	// When scaling down, keep running containers in preference to stopped ones.
 	const surplus = current.toSorted((a, b) => Number(isRunning(b)) - Number(isRunning(a))).slice(service.replicas);
 
 	const versions = { service, image, containers };
 	const instances = instancesOf(containers, host.instances);
 	const hadRoute = instances.some((each) => each.hasRoute);
+	// The new version must keep the service's routes. It need not keep an orphan's routes, unless it claims one of them.
 	const routeOwners = [...own, ...renamed.filter((orphan) => claimsSameRoute(versions, orphan))];
 	const hasRoute = instancesOf(routeOwners, instances).some((each) => each.hasRoute) || declaresRoute(versions);
 
@@ -162,10 +185,12 @@ function planService(
 	let action: Update["action"] = isComplete && recorded === undefined ? "none" : "start";
 	if (outdated.length > 0 && service.replicas > 0) action = obstacle === undefined ? "start-first" : "stop-first";
 
+	// After an unfinished run, only the containers that it recorded belong to the previous version.
 	const survivors = containers.filter((container) => recorded?.includes(shortId(container)) ?? true);
 	const hasNewImage = outdated.some(({ Image }) => Image !== image?.Id);
 	const [dataPath] = writablePaths(versions);
 	const replaced = { ...versions, containers: outdated };
+	const mayBeDatabase = dataPath !== undefined && !isApplication && !instances.some(({ isHttp }) => isHttp);
 
 	return {
 		key,
@@ -182,8 +207,7 @@ function planService(
 		hadRoute,
 		hasRoute,
 		dataPath,
-		isDatabaseUpgrade:
-			dataPath !== undefined && hasNewImage && !isApplication && !instances.some(({ isHttp }) => isHttp),
+		isDatabaseUpgrade: mayBeDatabase && hasNewImage,
 		movedData: service.replicas > 0 ? findMovedData(replaced) : [],
 	};
 }

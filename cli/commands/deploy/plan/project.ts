@@ -52,8 +52,11 @@ export interface Service {
 	readonly isJob: boolean;
 	readonly order: "start-first" | "stop-first" | undefined;
 	readonly failureAction: "rollback" | "pause" | "continue" | undefined;
+	/** How long a new version is watched after it has begun to serve (`update_config.monitor`). */
 	readonly monitorMs: number;
+	/** How many containers are started at a time. */
 	readonly parallelism: number;
+	/** How long a container may take to stop (`stop_grace_period`). */
 	readonly graceMs: number;
 	/** Maps each path in the container to a host path or a Docker volume name. */
 	readonly sources: ReadonlyMap<string, string>;
@@ -78,10 +81,11 @@ interface Config {
 }
 
 /**
- * Parses the output of `docker compose config --format json`, in which every dollar sign is doubled. `wholeJson` is the
- * same output for all services, not just the selected ones.
+ * Parses the output of `docker compose config --format json`. `json` describes the selected services, and
+ * `allServicesJson` the entire project.
  */
 export function parseProject(json: string, wholeJson = "{}"): Project {
+	// Compose escapes each dollar sign in its output by doubling it.
 	const [selected, whole] = [json, wholeJson].map((text) => JSON.parse(text.replaceAll("$$", "$"))) as [Config, Config];
 	const services = { ...whole.services, ...selected.services };
 	const config = { name: selected.name, services, volumes: { ...whole.volumes, ...selected.volumes } };
@@ -114,6 +118,7 @@ export function parseProject(json: string, wholeJson = "{}"): Project {
 
 /** Returns the services that depend on this one, directly or indirectly, in the project's order. */
 export function findDependents({ all }: Project, name: string): readonly Service[] {
+	// One pass is enough, because `all` lists each service after its dependencies.
 	const reached = new Set([name]);
 	for (const { name, definition } of all)
 		if (Object.keys(definition.depends_on ?? {}).some((dependency) => reached.has(dependency))) reached.add(name);
@@ -144,6 +149,7 @@ function parseService(name: string, definition: Definition, config: Config): Ser
 		order: parseChoice("order", ["start-first", "stop-first"]),
 		failureAction: parseChoice("failure_action", ["rollback", "pause", "continue"]),
 		monitorMs: parseDurationMs(settings.monitor ?? "10s", `monitor of ${name}`),
+		// In Compose, a parallelism of 0 means all containers at the same time.
 		parallelism: settings.parallelism === 0 ? Number.POSITIVE_INFINITY : (settings.parallelism ?? 1),
 		graceMs: parseDurationMs(definition.stop_grace_period ?? "10s", `stop_grace_period of ${name}`),
 		sources: new Map(sources),

@@ -1,7 +1,9 @@
 import type { InstanceTraffic, TrafficCounts, TrafficHistory, TrafficReport } from "../../../../lib/api/index.ts";
 import { addCounts, countsSince, noCounts } from "../../../../lib/traffic/index.ts";
 
-/** A route's usual traffic is taken from its most recent minutes, going back until this many requests are covered. */
+/**
+ * A route's usual traffic is the sum of its most recent minutes, as many as it takes to reach this number of requests.
+ */
 const usualRequests = 200;
 
 /** The traffic of one instance of one route, as reported by one balancer. */
@@ -16,13 +18,16 @@ export function listReadings(report: TrafficReport): readonly Reading[] {
 	);
 }
 
+/** Returns the readings of the instances with these IDs on one node. */
 export function selectReadings(report: TrafficReport, node: string, ids: readonly string[]): readonly Reading[] {
 	return listReadings(report).filter(({ Node, ID }) => Node === node && ids.includes(ID));
 }
 
 export const readingKey = ({ balancer, route, Node, ID }: Reading) => `${balancer} ${route} ${Node} ${ID}`;
 
-/** The counters of a route or of some of its instances, each under a stable key. */
+/**
+ * The cumulative counters of a route or of some of its instances. A key identifies the same counter in every report.
+ */
 export type Counters = ReadonlyMap<string, TrafficCounts>;
 
 export function instanceCounters(readings: readonly Reading[]): Counters {
@@ -38,8 +43,8 @@ export function routeCounters({ Balancers }: TrafficReport, route: string): Coun
 }
 
 /**
- * Sums the requests between two readings. Each counter is compared with its own earlier value, because a balancer may
- * restart.
+ * Returns the total number of requests between two snapshots. Each counter is compared with its own earlier value
+ * before summing, because a balancer may have restarted and reset its counters.
  */
 export function countsBetween(earlier: Counters, now: Counters): TrafficCounts {
 	return [...now].map(([name, counts]) => countsSince(earlier.get(name), counts)).reduce(addCounts, noCounts);
@@ -51,6 +56,7 @@ export function recentCounts({ Balancers }: TrafficReport, route: string): Traff
 	return details.map(({ History }) => (History ? sumRecentSteps(History) : noCounts)).reduce(addCounts, noCounts);
 }
 
+/** Adds up the newest time steps of a history, until they contain `usualRequests` requests. */
 function sumRecentSteps({ Total }: TrafficHistory): TrafficCounts {
 	const sums = { requests: 0, clientErrors: 0, errors: 0, responseMs: 0 };
 
@@ -62,7 +68,8 @@ function sumRecentSteps({ Total }: TrafficHistory): TrafficCounts {
 		sums.responseMs += requests * (Total.MeanMs[step] ?? 0);
 	}
 
-	// A slow request can end in a later step than the one in which it began.
+	// A slow request may be counted in one step, and its error in a later one. Make sure that the errors do not exceed
+	// the requests.
 	const Requests = Math.round(Math.max(sums.requests, sums.errors + sums.clientErrors));
 	return {
 		...noCounts,
@@ -74,18 +81,27 @@ function sumRecentSteps({ Total }: TrafficHistory): TrafficCounts {
 	};
 }
 
+/** Returns whether a deployment keeps requests away from the instance, by putting it in standby or holding them. */
 const isGated = ({ Role }: InstanceTraffic) => Role === "waits" || Role === "held";
 
-/** Returns the balancers that do not yet use an instance on every one of its routes that is being served. */
+/**
+ * Returns the nodes whose balancers do not use an instance yet, including those that did not report. A balancer uses
+ * the instance once HAProxy has it on all of the instance's routes. Routes on which HAProxy has no instance at all are
+ * ignored.
+ */
 export function findBalancersNotUsing(report: TrafficReport, node: string, id: string): readonly string[] {
+	// HAProxy also has the instances that it has ejected, or that deliberately get no requests, for example with weight
+	// 0.
 	const isLoaded = (instance: InstanceTraffic) =>
 		instance.InRotation || instance.Ejected || (instance.StandsBy === true && !isGated(instance));
-	const isOwn = ({ Node, ID }: InstanceTraffic) => Node === node && ID === id;
+	const isThisInstance = ({ Node, ID }: InstanceTraffic) => Node === node && ID === id;
 
-	const lacking = report.Balancers.filter(({ Routes }) => {
-		const served = Routes.flatMap(({ Instances = [] }) => (Instances.some(isLoaded) ? Instances.filter(isOwn) : []));
-		const isLoading = Routes.some(({ IsLoading, Instances }) => IsLoading && Instances?.some(isOwn));
-		return isLoading || served.length === 0 || !served.every(isLoaded);
+	const notUsing = report.Balancers.filter(({ Routes }) => {
+		const entries = Routes.flatMap(({ Instances = [] }) =>
+			Instances.some(isLoaded) ? Instances.filter(isThisInstance) : [],
+		);
+		const awaitsReload = Routes.some(({ IsLoading, Instances }) => IsLoading && Instances?.some(isThisInstance));
+		return awaitsReload || entries.length === 0 || !entries.every(isLoaded);
 	});
-	return [...lacking.map(({ Node }) => Node), ...report.Silent];
+	return [...notUsing.map(({ Node }) => Node), ...report.Silent];
 }

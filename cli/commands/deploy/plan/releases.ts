@@ -1,11 +1,12 @@
 /**
- * The history of the images that a project has run. It stores no environment variables, and this module has no side
- * effects.
+ * Pure functions for a project's release history, which `disco rollback` uses. A release is the set of images that ran
+ * after a deployment. It includes no environment variables, because they may be secrets.
  */
 import { parseObject, toFields } from "../../../../lib/catalog/deployments.ts";
 import { imageBaseName } from "./renames.ts";
 
 const releasesMax = 3;
+/** The repository under which the images of recent releases are tagged, so that Docker does not delete them. */
 export const keptRepository = "disco-release";
 
 export interface ReleasedImage {
@@ -47,8 +48,9 @@ export function formatReleases(releases: readonly Release[]): string {
 }
 
 /**
- * Returns the name that we tag an image with, so that Docker does not delete it. The base name stays the same, because
- * the registrator names services after their images.
+ * Returns the name with which we tag a released image, so that Docker does not delete it. For example, `acme/shop:2` in
+ * project `store` becomes `disco-release/shop:0123456789ab.store`. The base name stays the same, because the
+ * registrator names services after their images.
  */
 export function keptName(project: string, { Name, Id }: ReleasedImage): string {
 	const baseName = imageBaseName(Name) ?? "image";
@@ -69,8 +71,9 @@ export function differsFromRelease(images: ReleasedImages, { Images }: Release):
 }
 
 /**
- * Records the images that are running now. Services and hosts that this deployment did not touch keep their last
- * images.
+ * Returns the history with `next` as its newest release. Services and hosts that `next` does not mention keep their
+ * images from the last release, unless their keys are in `removed`. If no image has changed, the last release is
+ * updated instead of adding a new one.
  */
 export function addRelease(
 	releases: readonly Release[],
@@ -86,7 +89,11 @@ export function addRelease(
 	return [{ Time: next.Time, Author: next.Author, Images }, ...releases].slice(0, releasesMax);
 }
 
-/** Removes the images that were rolled back from the newer releases, so that the next rollback goes further back. */
+/**
+ * Returns the history after a rollback to `target`, which restored `images`. The releases that are newer than `target`
+ * get these images, and those that become duplicates are dropped. The next rollback therefore goes back one more
+ * release.
+ */
 export function undoReleases(
 	releases: readonly Release[],
 	target: Release,

@@ -8,9 +8,11 @@ export function imageBaseName(image: string): string | undefined {
 }
 
 /**
- * Maps each orphan to the new service that replaces it, so that the two run together only if that is safe. A service
- * that claims the orphan's route always replaces it. With `-remove-orphans`, so does a service that needs the orphan's
- * name, port or data, or uses the same image.
+ * Detects renamed services. An orphan is a container whose service is no longer in the Compose file. This maps each
+ * orphan to the new service that replaces it, if any, so that the two are updated like two versions of one service.
+ *
+ * A service that claims the orphan's route always replaces it. With `-remove-orphans`, so does a service that needs the
+ * orphan's name, port or data, or that has the same image and command.
  */
 export function assignOrphans(
 	candidates: readonly Versions[],
@@ -31,8 +33,8 @@ export function assignOrphans(
 }
 
 /**
- * Scores how likely the service is to be the orphan's successor; 0 means unrelated. Each sign outweighs all later signs
- * combined.
+ * Scores how likely the service is to be the orphan's successor; 0 means unrelated. Each piece of evidence is one bit
+ * of the score, so it outweighs all later ones combined.
  */
 function rateLikeness(versions: Versions, orphan: Container, removesOrphans: boolean): number {
 	const { image, definition } = versions.service;
@@ -54,7 +56,11 @@ function hasSameCommand({ service, image }: Versions, { Config }: Container): bo
 	return JSON.stringify(service.definition.command ?? image?.Config?.Cmd ?? []) === JSON.stringify(Config.Cmd ?? []);
 }
 
-/** Describes data that a new service would write to while an orphan that it does not replace is still writing to it. */
+/**
+ * Checks whether a new service would write to the same data as a running orphan. Returns the end of the sentence
+ * "SERVICE would write to ...", or undefined if there is no conflict. `order: start-first` declares that sharing is
+ * safe.
+ */
 export function findRivalWriter(versions: Versions, orphans: readonly Container[]): string | undefined {
 	if (versions.service.order === "start-first") return undefined;
 

@@ -9,42 +9,56 @@ import {
 	unansweredRequests,
 } from "../../../../lib/traffic/index.ts";
 
+/**
+ * Decides whether real traffic has become worse since a deployment switched to the new version. There are three
+ * symptoms: failures (5xx responses and broken connections), client errors (4xx), and requests that stay unanswered.
+ * Each is compared with the route's usual traffic, which was recorded before the deployment.
+ */
+
+/** The minimum number of requests with each symptom that can fail a deployment while it is being watched. */
 const failuresMin = 5;
 const clientErrorsMin = 10;
 const overdueMin = 3;
 /**
- * Significance levels for an increase in failures. A route that always has some failures gets the stricter level,
- * because it is tested many times during a watch.
+ * The p-values at which an increase in failures is significant. The test is repeated many times during a watch, so a
+ * route that always has some failures needs the stricter level to avoid false alarms.
  */
 const significance = { firstFailures: 1e-4, usualFailures: 1e-7 };
-/** A symptom that needs confirmation must recur in the requests that arrive after this time. */
+/**
+ * A symptom that lasts no longer than this is a harmless burst. To be confirmed, it must also show in later requests.
+ */
 const burstMs = 1_000;
 /**
- * A request may always take `min`, because cold starts are slow. If there are no earlier responses to compare with, it
- * may take `unknown`.
+ * Bounds for how long a request may stay unanswered. The limit is never below `min`, because cold starts are slow.
+ * `withoutBaseline` is the limit if there are no earlier responses to compare with.
  */
 const overdueMs = { min: 5_000, unknown: 30_000 };
-/**
- * While a few failures leave the outcome undecided, the watch is extended to at most this many times its normal length.
- */
+/** If there are too few failures to decide, the watch is extended to at most this many times its normal length. */
 const extensionMax = 3;
 
 const share = (hits: number, total: number) => (total === 0 ? 0 : hits / total);
 const failedShare = (counts: TrafficCounts) => share(failedRequests(counts), finishedRequests(counts));
 const clientErrorShare = (counts: TrafficCounts) => share(counts.ClientErrors, finishedRequests(counts));
 
-/** Compares the requests since a switch with those before the deployment. Does no I/O. */
+/** Compares the requests since a switch to the new version with those before the deployment. Does no I/O. */
 export class TrafficWindow {
 	/** The requests so far. */
 	counts = noCounts;
+	/** The route's requests before the deployment. */
 	readonly usual: TrafficCounts;
 	readonly #toleratesBurst: boolean;
 	readonly #startMs: number;
-	/** Timestamped request counts, going back as far as a request is allowed to wait. */
+	/**
+	 * Samples of the total number of requests, which show how many had arrived by a given time. Old samples are dropped.
+	 */
 	#arrivals: { readonly atMs: number; readonly requests: number }[] = [];
+	/** Set while a symptom awaits confirmation: when it was first seen, and the counts after the initial burst. */
 	#suspicion: { readonly atMs: number; counts: TrafficCounts } | undefined;
 
-	/** `toleratesBurst` is for containers that were not replaced, because their pooled connections may fail once. */
+	/**
+	 * With `toleratesBurst`, failures count only if they persist. This is meant for traffic that involves containers that
+	 * were not replaced, because their pooled connections to a replaced service may each fail once.
+	 */
 	constructor(usual: TrafficCounts, toleratesBurst: boolean, startMs: number) {
 		this.usual = usual;
 		this.#toleratesBurst = toleratesBurst;
@@ -52,15 +66,17 @@ export class TrafficWindow {
 	}
 
 	/**
-	 * Takes the counts since the start of the window. Describes how they are worse than usual, or returns undefined if
-	 * they are not.
+	 * Records the counts since the start of the window. Returns a description of how they are worse than usual, or
+	 * undefined if they are not.
 	 */
 	update(counts: TrafficCounts, nowMs: number): string | undefined {
 		this.counts = counts;
 
 		const errors = this.#findErrors(counts);
 		if (errors !== undefined && !this.#toleratesBurst) return errors;
-		return this.#confirm(errors ?? this.#findClientErrors(counts), nowMs) ?? this.#findOverdue(nowMs);
+
+		const symptom = errors ?? this.#findClientErrors(counts);
+		return this.#confirm(symptom, nowMs) ?? this.#findOverdue(nowMs);
 	}
 
 	/** Returns whether the watch should continue beyond its `monitor` time. */
@@ -68,6 +84,7 @@ export class TrafficWindow {
 		const { counts, usual } = this;
 		const watchedMs = nowMs - this.#startMs;
 
+		// If requests are piling up, wait long enough for them to become overdue.
 		const unanswered = unansweredRequests(counts);
 		const isUnresponsive = unanswered > 0 && finishedRequests(counts) === 0;
 		const hasBacklog = unanswered >= overdueMin + usual.Waiting && unanswered > counts.Requests / 2;
@@ -76,12 +93,15 @@ export class TrafficWindow {
 		return (this.hasMoreFailures || this.#suspicion !== undefined) && watchedMs < extensionMax * monitorMs;
 	}
 
-	/** Evaluates a low-traffic route at the end of the watch, when there is no time left to wait for more requests. */
+	/**
+	 * Makes the final decision at the end of the watch. Returns a description of the failures, or undefined if the
+	 * version passes.
+	 */
 	conclude(): string | undefined {
 		const { counts, usual } = this;
 		const [failed, now, before] = [failedRequests(counts), failedShare(counts), failedShare(usual)];
 
-		// A low-traffic site never has enough requests for a statistical test.
+		// A low-traffic site never has enough requests for the statistical test in `update`, so use simple thresholds.
 		const failsMost = failed >= 2 && now > 0.5 && before <= 0.25;
 		const failsOften = failed >= 3 && now >= 0.2 && finishedRequests(usual) > 0 && before <= now / 4;
 
@@ -89,7 +109,7 @@ export class TrafficWindow {
 		return (failsMost || failsOften) && !isPastBurst ? this.#describeErrors(counts) : undefined;
 	}
 
-	/** Whether more requests have failed than usual, although that may be due to chance. */
+	/** Whether the failure rate is clearly above the usual one, although that may not be statistically significant. */
 	get hasMoreFailures(): boolean {
 		return failedShare(this.counts) > 2 * failedShare(this.usual) + 0.02;
 	}
@@ -107,7 +127,10 @@ export class TrafficWindow {
 			{ hits: failedRequests(counts), total: finishedRequests(counts) },
 			{ hits: failedRequests(this.usual), total: finishedRequests(this.usual) },
 		);
-		const isSignificant = chance <= (before === 0 ? significance.firstFailures : significance.usualFailures);
+		const pValueMax = before === 0 ? significance.firstFailures : significance.usualFailures;
+		const isSignificant = chance <= pValueMax;
+
+		// The increase must also be large: more than twice the usual rate or, if that is already high, halfway to 100 %.
 		const isHigher = now > Math.min(2 * before + 0.02, (1 + before) / 2);
 
 		const failsMost = now > 0.5 && before <= 0.1;
@@ -133,8 +156,8 @@ export class TrafficWindow {
 	}
 
 	/**
-	 * Returns the symptom only if it persists. A single page that requests the previous version's files, or a pool of
-	 * stale connections, causes only a brief burst.
+	 * Returns the symptom only if it also shows in the requests after the initial burst. A brief burst is harmless: it
+	 * can come from a single open page that requests the previous version's files, or from a pool of stale connections.
 	 */
 	#confirm(symptom: string | undefined, nowMs: number): string | undefined {
 		if (symptom === undefined) {
@@ -149,16 +172,18 @@ export class TrafficWindow {
 		return (this.#findErrors(since) ?? this.#findClientErrors(since)) === undefined ? undefined : symptom;
 	}
 
+	/** Returns a description if most requests are unanswered, and several of them have been waiting for too long. */
 	#findOverdue(nowMs: number): string | undefined {
 		const { counts, usual } = this;
 		this.#arrivals.push({ atMs: nowMs, requests: counts.Requests });
 
+		// Find out how many requests arrived so long ago that they should have finished by now.
 		const last = this.#arrivals.findLastIndex(({ atMs }) => nowMs - atMs >= this.#overdueMs);
 		const due = this.#arrivals[last]?.requests ?? 0;
 		this.#arrivals = this.#arrivals.slice(Math.max(0, last));
 
-		// The number of requests that were waiting before the deployment, such as long polls, shows how many may be waiting
-		// now.
+		// Some requests, such as long polls, wait for a long time by design. Allow as many as were waiting before the
+		// deployment.
 		const overdue = due - finishedRequests(counts);
 		if (overdue < overdueMin + usual.Waiting || unansweredRequests(counts) <= counts.Requests / 2) return undefined;
 
@@ -167,8 +192,8 @@ export class TrafficWindow {
 	}
 
 	/**
-	 * How long a request may wait before it is overdue. The slowest response may be an outlier, so the limit is capped at
-	 * what most requests could plausibly take.
+	 * How long a request may wait before it is overdue: twice as long as the slowest response before the deployment. That
+	 * response may be an outlier, so the limit is capped at 30 seconds or four times the mean, whichever is longer.
 	 */
 	get #overdueMs(): number {
 		const { usual } = this;

@@ -11,9 +11,9 @@ import { type Member, Members } from "./members.ts";
 import { Prober } from "./prober.ts";
 import { describeSilence, silenceError, silenceMsMax } from "./reports.ts";
 
-/** A probe itself times out after ten seconds. */
+/** How long to wait for a probe's result. The probe itself times out after ten seconds. */
 export const probeMsMax = 13_000;
-/** If no balancer lists an instance after this time, it was rejected. */
+/** If no balancer lists an instance after this time, we assume that the balancers have rejected its route. */
 const registrationMs = 5_000;
 
 /** The state of a route before the deployment. */
@@ -23,9 +23,11 @@ export interface RouteBaseline {
 	/** The result for each container, by container ID. */
 	readonly probes: ReadonlyMap<string, InstanceProbe | undefined>;
 	readonly containers: readonly Container[];
+	/** The route's recent requests. */
 	readonly usual: TrafficCounts;
 }
 
+/** The state of the project's routes before the deployment. The new version must do at least as well. */
 export interface Baseline {
 	/** Keyed by address. */
 	readonly routes: ReadonlyMap<string, RouteBaseline>;
@@ -37,8 +39,9 @@ export interface Baseline {
 type ProbedReading = Reading & { readonly container: Container };
 
 /**
- * Probes all routes of the project, and reads their recent requests. `unproven` lists the containers of an unfinished
- * run. `earlier` contains the request counts from before a failed run.
+ * Probes all routes of the project, and reads their recent requests. The containers in `unproven`, which an unfinished
+ * run has started, are ignored. `recordedTraffic` contains the request counts from before a recent failed run, and
+ * takes precedence over the current counts.
  */
 export async function readBaseline(
 	hosts: readonly [Host, ...Host[]],
@@ -50,7 +53,8 @@ export async function readBaseline(
 	const members = await Members.read(hosts);
 	context.output.waiting("probing the routes");
 
-	// A failure lowers the bar for the new version, so it must be confirmed by a second probe.
+	// If a route fails in the baseline, the new version is allowed to fail too, so confirm any failure with a second
+	// probe.
 	let { report, probed } = await probeOnce(agent, members, unproven, context);
 	const failed = probed.filter((reading) => reading.Probe?.State === "fails" && !members.isCritical(reading));
 	if (failed.length > 0) ({ report, probed } = await probeOnce(agent, members, unproven, context));
@@ -75,7 +79,10 @@ export async function readBaseline(
 	return { routes, report, members };
 }
 
-/** Fails unless every balancer reports, because an unknown baseline would let any version pass. */
+/**
+ * Probes all instances, and waits for the results. Fails if a balancer does not report, because any version would pass
+ * against an unknown baseline.
+ */
 async function probeOnce(agent: DeployAgent, members: Members, unproven: readonly Container[], context: Context) {
 	const prober = new Prober(agent, context.clock);
 	let report: TrafficReport = { Balancers: [], Silent: [] };
@@ -94,13 +101,19 @@ async function probeOnce(agent: DeployAgent, members: Members, unproven: readonl
 		const isPending = probed.some(({ Probe }) => Probe?.State === "pending");
 		const silence = describeSilence(report) ?? (isPending ? "a balancer has not finished its probes" : undefined);
 
-		if (silence !== undefined && elapsedMs > silenceMsMax) throw silenceError(silence);
-		if (silence === undefined && (findUnserved(members, found.readings).length === 0 || elapsedMs > registrationMs))
-			break;
+		if (silence !== undefined) {
+			if (elapsedMs > silenceMsMax) throw silenceError(silence);
+			continue;
+		}
+
+		// An instance that was registered only recently needs a moment to reach the balancers.
+		const areAllListed = findUnserved(members, found.readings).length === 0;
+		if (areAllListed || elapsedMs > registrationMs) break;
 	}
 	return { report, probed };
 }
 
+/** Returns the instances that no balancer lists. */
 function findUnserved(members: Members, readings: readonly Reading[]): readonly Member[] {
 	return members.all.filter((member) => !readings.some((reading) => members.find(reading) === member));
 }
@@ -119,7 +132,8 @@ function usualTraffic(
 	const SlowestMs = Math.max(...readings.map(({ Counts }) => Counts.SlowestMs));
 	const waiting = readings.reduce((sum, { Counts }) => sum + Counts.Waiting, 0);
 
-	// Some clients always disconnect before their long poll gets a response.
+	// On some routes, clients regularly disconnect before their long poll gets a response, so these requests look
+	// unanswered forever. If that affects more than a quarter of all requests, count them as normally waiting.
 	const abandoned = readings.reduce((sum, { Counts }) => sum + unansweredRequests(Counts), 0);
 	const Waiting = abandoned > total.Requests / 4 ? Math.max(waiting, abandoned) : waiting;
 

@@ -10,8 +10,9 @@ const intervalMs = 1_000;
 const timeoutMsDefault = 30_000;
 
 /**
- * Exits with 0 if a TCP port is listening on all addresses. Without attaching to a command, we can read only its exit
- * code.
+ * A command that exits with 0 if the container listens on any TCP port on all addresses. It matches a socket with a
+ * local address of all zeros in state 0A (LISTEN). The result must be an exit code, because we do not attach to the
+ * command's output.
  */
 export const listensCommand = ["grep", "-qsE", " 0+:[0-9A-F]{4} 0+:0000 0A ", "/proc/net/tcp", "/proc/net/tcp6"];
 
@@ -23,8 +24,8 @@ export function healthCommand({ Config }: Container): readonly string[] | undefi
 }
 
 /**
- * Runs a command in a container once a second, without overlapping runs, until it succeeds. The caller polls for the
- * result and is never blocked.
+ * Runs a command in a container once a second, without overlapping runs, until it succeeds. It has no timer: each call
+ * of `hasSucceeded` starts or checks an attempt, and returns without waiting for that attempt.
  */
 export class RepeatedCommand {
 	/** The exit code of the last attempt, or -1 if Docker could not run the command. */
@@ -49,7 +50,7 @@ export class RepeatedCommand {
 		try {
 			await this.#advance();
 		} catch (error) {
-			// The container may have stopped in the meantime, which its state will show.
+			// Docker fails if the container has stopped in the meantime. The caller will see that in the container's state.
 			if (!(error instanceof DiscoError && error.code.startsWith("DOCKER_"))) throw error;
 			this.#readExitCode = undefined;
 			this.exitCode = -1;
@@ -59,6 +60,7 @@ export class RepeatedCommand {
 
 	async #advance(): Promise<void> {
 		const elapsedMs = this.#clock.monotonicMs() - this.#startMs;
+		// Docker reports the timeout in nanoseconds.
 		const timeoutMs = (this.#container.Config.Healthcheck?.Timeout ?? 0) / 1e6 || timeoutMsDefault;
 
 		if (this.#readExitCode !== undefined) {

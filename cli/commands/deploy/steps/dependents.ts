@@ -11,18 +11,21 @@ import type { Finding } from "./route-probes.ts";
 import type { Run } from "./run-context.ts";
 import { readContainers, recordNames, type Target } from "./target.ts";
 
+/** How long to wait for the dependents' open requests to finish. */
 const drainMs = 5_000;
 const listenCheckMs = 3_000;
 /**
- * Requests are held for 15 seconds by default. If a site works without the service, its requests are released before
- * that.
+ * If a replacement takes longer than this, the held requests are released if the dependents work without the service.
+ * This must happen before the requests time out, which is after 15 seconds by default.
  */
 const releaseMs = 10_000;
+/** The probe statuses of a proxy that cannot reach its upstream. Undefined means that there was no response. */
 const gatewayErrors = [undefined, 502, 504];
 
 /**
- * The services that depend on the one being replaced, such as the project's own nginx. They connect to it directly,
- * bypassing the balancer.
+ * Manages the services that depend on the one being replaced, such as the project's own nginx. They connect to it
+ * directly, so the balancer cannot switch them to the new version. Instead, we hold the requests to these dependents
+ * during the replacement, and restart those that have cached the service's old IP address.
  */
 export class Dependents {
 	readonly #target: Target;
@@ -37,7 +40,8 @@ export class Dependents {
 		this.#knownAddresses = listAddresses(target.previous);
 	}
 
-	readonly has = ({ containers }: Finding): boolean =>
+	/** Returns whether a failed probe concerns one of the dependents. */
+	readonly ownsFinding = ({ containers }: Finding): boolean =>
 		containers.some((container) => this.#target.dependents.includes(serviceName(container)));
 
 	/**
@@ -54,7 +58,8 @@ export class Dependents {
 			if (command.exitCode !== undefined || elapsedMs > listenCheckMs) break;
 		}
 
-		// Even without a port, the service may listen on a socket in a shared volume.
+		// grep exits with 1 or 2 if it finds no listening port. Even then, the service may listen on a Unix socket in a
+		// volume that it shares with a dependent.
 		const hasNoPort = command.exitCode === 1 || command.exitCode === 2;
 		const isNeeded = !hasNoPort || dependents.some((dependent) => sharesMount(previous, dependent));
 		return { listens: command.exitCode === 0, isNeeded };
@@ -71,7 +76,8 @@ export class Dependents {
 		run.journal.held.set(this, recordNames(this.#target, routed));
 		await run.journal.save();
 
-		// Do not wait for streams, because they may not involve the service at all.
+		// Wait only for requests that have no response headers yet. Streams that are already open may not involve the
+		// service at all.
 		const ids = instances.map(({ id }) => id);
 		for await (const elapsedMs of polls(run)) {
 			const report = await host.agent.traffic([...new Set(instances.map(({ service }) => service))]);
@@ -107,19 +113,26 @@ export class Dependents {
 
 	async #releaseEarly(run: Run): Promise<void> {
 		await pause(releaseMs, run.clock, run.signal);
-		if (!run.journal.held.has(this) || (await run.routes.awaitProbes(this.has, run, async () => false))) return;
+		if (!run.journal.held.has(this)) return;
+
+		const skipRepair = async () => false;
+		const failure = await run.routes.awaitProbes(this.ownsFinding, run, skipRepair);
+		if (failure !== undefined) return;
 
 		this.release(run);
 		await run.journal.save();
 	}
 
-	/** Returns the dependents that would keep using an address after it has changed. */
+	/**
+	 * Returns the running dependents that resolve names only at startup, and so must be restarted after an address
+	 * change.
+	 */
 	async findPinned(): Promise<readonly Container[]> {
 		const { host, neighbours } = this.#target;
 		const pinned: Container[] = [];
 
 		for (const container of await this.#readRunning()) {
-			// A restart would cut off the containers that share its network.
+			// Skip a container whose network namespace other containers use, because a restart would cut them off.
 			const lendsNetwork = neighbours.some(({ HostConfig }) => HostConfig.NetworkMode === `container:${container.Id}`);
 			if (!lendsNetwork && (await cachesAddresses(host, container))) pinned.push(container);
 		}
@@ -136,7 +149,8 @@ export class Dependents {
 		this.#knownAddresses = addresses;
 		this.#hasMoved = true;
 
-		// A proxy that we restarted earlier may have exited, because the service was down.
+		// Also start any proxy that we restarted earlier and that has since exited, which nginx does if its upstream is
+		// down.
 		const [running, pinned] = [await this.#readRunning(), await this.findPinned()];
 		const stopped = (await this.#target.host.containers()).filter(
 			(each) => isAmong(this.#restarted, each) && !isAmong(running, each),
@@ -147,8 +161,8 @@ export class Dependents {
 	}
 
 	/**
-	 * Restarts a container once if it cannot reach its upstream after an address change. Returns whether it was
-	 * restarted.
+	 * Restarts the container of a failed probe if the likely cause is that it still uses the service's old address. Each
+	 * container is restarted at most once per address change. Returns whether it was restarted.
 	 */
 	async repair({ member, status }: Finding, run: Run): Promise<boolean> {
 		if (member === undefined || member.host !== this.#target.host || !this.#hasMoved) return false;

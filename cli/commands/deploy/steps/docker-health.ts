@@ -1,4 +1,7 @@
-/** Bridges the gap between a passing health command and Docker's own next check, which may be 30 seconds away. */
+/**
+ * Docker runs a container's first health check only after its interval, which is 30 seconds by default. To avoid that
+ * delay, a deployment runs the health command itself, and lets the balancers use the container as soon as it passes.
+ */
 import type { Host } from "../adapters/hosts.ts";
 import { polls } from "../context.ts";
 import { type Container, instancesOf, isStarting, listNames } from "../plan/container.ts";
@@ -6,7 +9,7 @@ import { healthCommand, RepeatedCommand } from "./commands.ts";
 import type { Run } from "./run-context.ts";
 import { type Place, recordNames } from "./target.ts";
 
-/** How long to wait for the registrator to forward Docker's result. It normally takes much less time. */
+/** How long to wait for the registrator to forward Docker's result to the agent. It normally takes much less time. */
 const registrationMs = 10_000;
 
 /** Runs a container's health command, and notifies the balancers when it passes. */
@@ -35,8 +38,9 @@ export class EarlyHealth {
 }
 
 /**
- * Waits for Docker's own health result, because DNS and templates rely on it alone, as do the balancers once the
- * command has exited.
+ * Waits until Docker itself reports a result for the containers that passed early, and the agent has that result. DNS
+ * and templates rely only on Docker's result, and so do the balancers after the deployment. `onPoll` is called
+ * repeatedly during the wait.
  */
 export async function awaitDockerHealth(
 	hosts: readonly Host[],

@@ -6,22 +6,29 @@ import { type Container, instancesOf, isRunning, listNames } from "../plan/conta
 import { findBalancersNotUsing, selectReadings } from "../plan/readings.ts";
 import type { Place, Target } from "./target.ts";
 
-/** Templates and DNS clients cannot confirm that they have dropped an instance, so we wait this long for them. */
+/**
+ * How long to drain an instance without a route. Its users, such as templates and DNS clients, cannot confirm that they
+ * have dropped it.
+ */
 const unroutedMs = 2_000;
+/** How long to wait for the balancers to use a container again after its maintenance has ended. */
 const returnTimeoutMs = 15_000;
+/** A hook may run for this long, or for the service's `stop_grace_period` if that is longer. */
 const hookMsMin = 60_000;
 /** A balancer may miss an occasional query, so we wait this long past the deadline for its confirmation. */
 const confirmationMs = 5_000;
 
 /**
- * New requests are held during this drain, by default for at most 15 seconds, so most of that time must be left for the
- * start.
+ * The options for draining before a stop-first update. The deadline is short, because new requests are held in the
+ * meantime, by default for at most 15 seconds, and the new container needs most of that time to start.
  */
 export const holdDrainOptions = { mode: "hold", deadlineMs: 5_000 } as const;
 const rollbackDrainOptions = { mode: "drain", deadlineMs: 10_000 } as const;
 
 interface DrainOptions {
+	/** `hold` if the balancers hold new requests in the meantime, and `drain` if other containers serve them. */
 	readonly mode: "drain" | "hold";
+	/** How long to wait for open requests, counted from `startMs`. */
 	readonly deadlineMs: number;
 	/** When the maintenance began (default: now). */
 	readonly startMs?: number;
@@ -76,23 +83,28 @@ export async function drain(
 			instances.map(({ id }) => id),
 		);
 
+		// A balancer has confirmed the drain if it reports none of the instances as in rotation.
 		const sending = readings.filter(({ InRotation }) => InRotation).map(({ balancer }) => balancer);
 		for (const { Node } of report.Balancers) confirmed.add(Node);
 		for (const balancer of sending) confirmed.delete(balancer);
 
+		// If the report mentions no balancer at all, the host's own balancer counts as silent.
 		const silent = report.Balancers.length + report.Silent.length === 0 ? [host.node] : report.Silent;
 		unconfirmed = [...new Set([...silent, ...sending])].filter((balancer) => !confirmed.has(balancer));
 
 		const open = readings.reduce((sum, { Counts }) => sum + Counts.Open, 0);
-		if (unconfirmed.length + silent.length + open === 0) break;
-		if (elapsedMs < deadlineMs + (unconfirmed.length > 0 ? confirmationMs : 0)) {
+		const isDrained = unconfirmed.length === 0 && silent.length === 0 && open === 0;
+		if (isDrained) break;
+
+		const limitMs = deadlineMs + (unconfirmed.length > 0 ? confirmationMs : 0);
+		if (elapsedMs < limitMs) {
 			await meanwhile?.();
 			continue;
 		}
 
 		if (open > 0)
 			context.output.line(
-				`  requests or connections still open at ${listNames(containers)}${where} after ${formatSeconds(deadlineMs)}: ${open}`,
+				`  ${open} ${open === 1 ? "request or connection is" : "requests or connections are"} still open on ${listNames(containers)}${where} after ${formatSeconds(deadlineMs)} of draining`,
 			);
 		break;
 	}
@@ -100,8 +112,8 @@ export async function drain(
 }
 
 /**
- * Drains containers before a rollback removes them. A failure is only a warning, because the bad version would
- * otherwise stay.
+ * Drains containers before a rollback removes them. A failed drain only causes a warning, because aborting the rollback
+ * would leave the bad version in place.
  */
 export async function drainForRollback(
 	target: Target,
@@ -132,11 +144,8 @@ export async function returnToRotation(
 
 	for await (const elapsedMs of polls(context)) {
 		const report = await agent.traffic(returning.map(({ service }) => service));
-		if (
-			elapsedMs > returnTimeoutMs ||
-			returning.every(({ id }) => findBalancersNotUsing(report, node, id).length === 0)
-		)
-			return;
+		const areAllInUse = returning.every(({ id }) => findBalancersNotUsing(report, node, id).length === 0);
+		if (areAllInUse || elapsedMs > returnTimeoutMs) return;
 	}
 }
 

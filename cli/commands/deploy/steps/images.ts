@@ -11,14 +11,15 @@ import {
 } from "../plan/image-uses.ts";
 import type { Project } from "../plan/project.ts";
 
+/** Whether `-build` and `-pull` were specified, which override the services' `pull_policy`. */
 export interface ImageOptions {
 	readonly build: boolean;
 	readonly pull: boolean;
 }
 
 /**
- * These policies pull on every run. Compose measures their period from the time the image was last tagged, and the tags
- * that keep an image for a rollback would reset it each time.
+ * Matches the policies that pull periodically. We pull on every run instead. Compose measures the period from the time
+ * when the image was last tagged, and each deployment tags the image for a rollback, so the period might never expire.
  */
 const periodicPolicy = /^(?:daily|weekly|every_)/;
 
@@ -65,6 +66,7 @@ class ImageFetcher {
 		const failure = this.#pulls.get(key);
 		if (failure === undefined) return;
 
+		// A failed pull is fatal, unless the image can be built, or a local copy exists and the policy allows using it.
 		const isMissing = await this.#isMissing(use);
 		const isOptional = use.kind === "volume" || use.policy === "never" || periodicPolicy.test(use.policy);
 		if (use.builder === undefined && (isMissing || !isOptional))
@@ -82,8 +84,10 @@ class ImageFetcher {
 
 		const key = pullKey(use);
 		const wasPulled = this.#pulls.has(key) && this.#pulls.get(key) === undefined;
+		if (wasPulled || this.#built.has(builder.image)) return;
+
 		const isForced = this.#forced.build || builder.definition.pull_policy === "build";
-		if (wasPulled || this.#built.has(builder.image) || !(isForced || (await this.#isMissing(use)))) return;
+		if (!isForced && !(await this.#isMissing(use))) return;
 
 		this.#built.add(builder.image);
 		this.#announce("Building", builder.image);
@@ -101,7 +105,8 @@ class ImageFetcher {
 	async #isPullDue(use: ImageUse): Promise<boolean> {
 		const { builder, policy } = use;
 
-		// No registry knows the name that Compose generates for a service without `image`.
+		// Do not pull an image that will be built anyway, or whose name Compose has generated because the service has no
+		// `image`. No registry has such an image.
 		if (builder !== undefined && (this.#forced.build || builder.definition.image === undefined)) return false;
 		if (this.#forced.pull) return true;
 

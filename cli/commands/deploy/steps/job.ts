@@ -10,11 +10,13 @@ export class Job extends Rollout {
 		const { containers: before, host, obsolete, where } = this.target;
 		const startMs = clock.monotonicMs();
 
-		// An interrupted deployment may have left it running.
+		// An interrupted deployment may have left the job running. If that run succeeds and is up to date, it is not
+		// repeated.
 		const earlier = before.some(isRunning) ? await this.#awaitExit() : undefined;
 		const isDone = obsolete.length === 0 && earlier?.every(hasCompleted) === true;
 
-		// Compose reuses an unchanged container, so its log still contains the earlier runs.
+		// Compose reuses an unchanged container, whose log still contains earlier runs. Note the time, so that an error
+		// shows only this run's lines.
 		const sinceMs = await host.engine.nowMs();
 		if (!isDone) await this.composeUp(...(obsolete.length > 0 ? ["--force-recreate"] : []));
 
@@ -38,7 +40,7 @@ export class Job extends Rollout {
 		for await (const elapsedMs of polls(this.run)) {
 			containers = await this.containers();
 
-			// With `restart: on-failure`, a migration retries until its database accepts connections.
+			// With `restart: on-failure`, a migration retries until its database accepts connections, so allow it some time.
 			const willRetry = containers.some(({ State }) => State.Status === "restarting" && State.ExitCode !== 0);
 			if (willRetry && elapsedMs < this.run.readyMs) continue;
 			if (!containers.some(isRunning)) break;

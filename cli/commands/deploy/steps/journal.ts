@@ -8,32 +8,45 @@ import { type Context, polls } from "../context.ts";
 import { Halt } from "../errors.ts";
 import { type Container, shortId } from "../plan/container.ts";
 
-/** The agent limits the length of a change's note. */
+/** A result's text is also stored as the note of a KV change, whose length the agent limits. */
 const resultLengthMax = 500;
-/** The balancers keep their request history for this long. */
+/**
+ * Recorded traffic is reused for this long, which is how long the balancers' request history still includes a failed
+ * run.
+ */
 const historyMs = 3_600_000;
 
 /**
- * The project's lock in the cluster, and the record stored in it. The record tells the balancers which containers may
- * serve, and lets the next run resume after an interruption. Changes take effect on `save`.
+ * Holds the project's lock in the cluster, and maintains the record that is stored as the lock's value. The record has
+ * two purposes. Its gates (`switches`, `held` and `healthy`) control which containers the balancers send requests to.
+ * Its pending services let the next run resume after an interruption. Changes take effect on `save`.
  */
 export class Journal {
 	readonly author: string;
-	/** Keyed by `SERVICE@NODE`. */
+	/**
+	 * For each `SERVICE@NODE` that is switching versions, the containers that serve. Its other containers are in standby.
+	 */
 	readonly switches = new Map<string, Switch>();
 	/**
-	 * The held containers (`NAME@NODE`), keyed by the step that holds them, because several steps can hold the same
-	 * proxy.
+	 * The containers (`CONTAINER@NODE`) whose requests the balancers hold. They are grouped by the step that requested
+	 * the hold, because several steps can hold the same proxy.
 	 */
 	readonly held = new Map<object, readonly string[]>();
-	/** The containers (`CONTAINER@NODE`) whose health command has passed. */
+	/**
+	 * The containers (`CONTAINER@NODE`) whose health command has passed, so that they may serve before Docker's own
+	 * check.
+	 */
 	readonly healthy = new Set<string>();
-	/** The usual traffic of each route, as recorded by a recent unsuccessful run. */
+	/**
+	 * The usual traffic of each route. It is stored so that a retry can compare with the traffic from before a failed
+	 * run.
+	 */
 	usual: ReadonlyMap<string, TrafficCounts> = new Map();
 	readonly #agent: DeployAgent;
 	readonly #project: string;
 	readonly #context: Context;
 	readonly #writes = new InOrder();
+	/** The time at which this deployment began. */
 	#since = "";
 	#pending = new Map<string, readonly string[]>();
 
@@ -44,10 +57,12 @@ export class Journal {
 		this.#context = context;
 	}
 
+	/** The unfinished services (`SERVICE@NODE`), each with the short IDs of the containers that a rollback would keep. */
 	get pending(): DeploymentProgress["Pending"] {
 		return Object.fromEntries(this.#pending);
 	}
 
+	/** Loads the stored record into this journal, and returns the state of the lock. */
 	async read() {
 		const lock = await this.#agent.readLock(this.#project);
 		const { Pending = {}, Gates, Usual = {}, Since = "" } = lock.progress ?? {};
@@ -93,7 +108,8 @@ export class Journal {
 		this.#pending.set(key, containers.map(shortId));
 	}
 
-	settle(key: string): void {
+	/** Marks `SERVICE@NODE` as no longer pending. */
+	markDone(key: string): void {
 		this.#pending.delete(key);
 		this.switches.delete(key);
 	}
@@ -106,6 +122,7 @@ export class Journal {
 		if (!isSaved) throw new Halt("another deployment has taken the project's lock");
 	}
 
+	/** Releases all held requests, and stores the deployment's result. */
 	async finish(outcome: DeploymentResult["Outcome"], text: string): Promise<void> {
 		this.held.clear();
 		if (outcome === "deployed") this.usual = new Map();
@@ -116,18 +133,21 @@ export class Journal {
 		await this.#agent.writeResult(this.#project, result, this.author);
 	}
 
+	/** Returns the current time in ISO format, without fractions of a second. */
 	now(): string {
 		return new Date(this.#context.clock.nowMs()).toISOString().replace(/\.\d+/, "");
 	}
 
 	/**
-	 * Keeps gates only for an unfinished deployment, so that the status can always explain why a container is in standby.
+	 * Removes the gates of services that are no longer pending. Otherwise, a container could stay in standby although
+	 * `disco status` reports no unfinished deployment that would explain it.
 	 */
 	#dropSettledGates(): void {
 		for (const key of this.switches.keys()) if (!this.#pending.has(key)) this.switches.delete(key);
 		if (this.#pending.size === 0) this.healthy.clear();
 	}
 
+	/** Acquires or keeps the lock, and stores the record. Returns false if another command holds the lock. */
 	#write(): Promise<boolean> {
 		return this.#writes.run(() => {
 			const gates: Gates = {

@@ -36,16 +36,20 @@ export class Members {
 	}
 
 	/**
-	 * Returns whether a check keeps the instance out of service, so that the balancer neither probes it nor sends it
-	 * visitors.
+	 * Returns whether a health check keeps the instance out of service, so that the balancer neither probes it nor sends
+	 * it requests.
 	 */
 	isCritical(reading: Reading): boolean {
 		const { failingCheck, isStarting } = this.find(reading)?.instance ?? {};
+		// An instance whose Docker check is still starting is not critical if the balancer uses or probes it anyway.
 		const isUsable = reading.InRotation || reading.StandsBy === true || reading.Probe?.State !== "pending";
 		return failingCheck !== undefined || (isStarting === true && !isUsable);
 	}
 
-	/** Returns the reading with a failed probe if the instance is critical. */
+	/**
+	 * Returns the reading, with its probe marked as failed if the instance is critical. The real probe of such an
+	 * instance would stay pending forever.
+	 */
 	withChecks(reading: Reading): Reading {
 		return this.isCritical(reading)
 			? { ...reading, Probe: { State: "fails", Text: "its health checks are not passing" } }

@@ -20,30 +20,46 @@ import { findProbingObstacle, findRotationObstacle, type Obstacle, routingMs, ti
 import type { Run } from "./run-context.ts";
 import { readContainers, type Target } from "./target.ts";
 
-/** If obstacles keep alternating, a container waits at most this many times their limit in total. */
+/**
+ * Each obstacle has a time limit, which restarts when the kind of obstacle changes. So that alternating obstacles
+ * cannot delay a deployment forever, the total wait is capped at this multiple of the limit.
+ */
 const limitFactorMax = 4;
 
+/** A new container that is being monitored. */
 interface Candidate {
 	container: Container;
 	readonly startMs: number;
 	/** A container is `ready` once it may receive requests, and `serving` once all balancers send it requests. */
 	phase: "starting" | "ready" | "serving";
 	readySinceMs: number;
+	/** The kind of the current obstacle, when that kind began, and when the first obstacle of any kind appeared. */
 	obstacle: { readonly kind: string; readonly sinceMs: number; readonly firstMs: number } | undefined;
+	/** Runs the container's health command. */
 	health: EarlyHealth | undefined;
+	/** Checks whether the container listens on a port. */
 	listener: RepeatedCommand | undefined;
 }
 
 export interface MonitorOptions {
-	/** Allows a container to restart or be unhealthy during startup, because no working version is at stake. */
+	/**
+	 * Allows a container to restart or be unhealthy during startup. This is used if it does not replace a working
+	 * version.
+	 */
 	readonly isLenient: boolean;
 }
 
-/** Monitors the new containers of one service on one host. Its methods throw `BadVersion` if a container fails. */
+/**
+ * Follows the new containers of one service on one host, from `starting` through `ready` to `serving`. Its methods
+ * throw `BadVersion` if a container fails.
+ */
 export class Monitor {
-	/** Set once the containers may receive requests. */
+	/** Set by the caller once the balancers are allowed to send requests to the containers. */
 	isSwitchedOn = false;
-	/** Set if other services connect to the service on a port that has no route. */
+	/**
+	 * Set by the caller if other services connect to this one directly, so that a container is ready only once it
+	 * listens.
+	 */
 	mustListen = false;
 	readonly #target: Target;
 	readonly #run: Run;
@@ -73,12 +89,13 @@ export class Monitor {
 		return this.#candidates.some(({ phase }) => phase === "starting");
 	}
 
+	/** Starts monitoring these containers, which were started at `startMs`. */
 	follow(containers: readonly Container[], startMs: number): void {
 		const fresh = { startMs, readySinceMs: 0, obstacle: undefined, health: undefined, listener: undefined };
 		this.#candidates.push(...containers.map((container): Candidate => ({ container, phase: "starting", ...fresh })));
 	}
 
-	/** Stops checking the containers that were started so far. */
+	/** Stops monitoring all containers, and no longer requires their routes to exist. */
 	forget(): void {
 		const { expected } = this.#run.routes;
 		for (const [route, [owner]] of expected)
@@ -114,6 +131,7 @@ export class Monitor {
 			await this.#checkProcess(candidate, now);
 		}
 
+		// Check the containers themselves first, and then the routes of those that have passed or were switched on.
 		const starting = this.#candidates.filter(({ phase }) => phase === "starting");
 		const blocked = new Map<Candidate, Obstacle | undefined>();
 		for (const candidate of starting) blocked.set(candidate, await this.#findStartObstacle(candidate));
@@ -126,20 +144,24 @@ export class Monitor {
 		for (const [candidate, obstacle] of blocked) await this.#advance(candidate, obstacle);
 	}
 
-	/** Returns an error with the container's last log lines. */
+	/**
+	 * Returns an error that consists of the container's name and `text`, with the container's last log lines as details.
+	 */
 	failure(container: Container, text: string, details: readonly string[] = [], sinceMs = 0): Promise<BadVersion> {
 		return this.blame(`${container.Name}${this.#target.where} ${text}`, container, details, sinceMs);
 	}
 
+	/** Returns an error with this message, and with a container's last log lines as details. */
 	async blame(message: string, container = this.containers[0], details: readonly string[] = [], sinceMs = 0) {
 		const { host, service } = this.#target;
-		const log = await (container === undefined
-			? Promise.resolve([])
-			: host.engine.lastLogLines(container.Id, sinceMs)
-		).catch((error: unknown) => [`failed to read its log: ${errorMessage(error)}`]);
+		const readLog = async () => (container === undefined ? [] : host.engine.lastLogLines(container.Id, sinceMs));
+		const log = await readLog().catch((error: unknown) => [`failed to read its log: ${errorMessage(error)}`]);
 		return new BadVersion(service.name, message, [...details, ...log]);
 	}
 
+	/**
+	 * Throws if a container has exited, restarted or become unhealthy. In lenient mode, it first gets time to recover.
+	 */
 	async #checkProcess(candidate: Candidate, now: Container): Promise<void> {
 		const hasRestarted = now.RestartCount > candidate.container.RestartCount;
 		candidate.container = now;
@@ -170,6 +192,7 @@ export class Monitor {
 		if (failingCheck !== undefined) throw await this.failure(now, "fails a check", [failingCheck]);
 	}
 
+	/** Returns whether the container is a one-off task that has finished, as opposed to a server that has exited. */
 	#isCompletedTask(container: Container): boolean {
 		const { hasRoute, containers: before } = this.#target;
 		return !hasRoute && !before.some(isRunning) && hasCompleted(container);
@@ -186,8 +209,8 @@ export class Monitor {
 		const { readyMs } = this.#run;
 		if (this.#isCompletedTask(container)) return undefined;
 
-		// No time limit is needed here. `#checkProcess` limits how long a container may be stopped or unhealthy, and Docker
-		// ends `starting` after the health check's retries.
+		// The `starts` obstacle needs no time limit. `#checkProcess` limits how long a container may be stopped or
+		// unhealthy, and Docker marks it as unhealthy once its health check has run out of retries.
 		const isRecovering = !isRunning(container) || container.State.Health?.Status === "unhealthy";
 		if (isRecovering || (isStarting(container) && !(await this.#passesHealthCommand(candidate))))
 			return { kind: "starts", text: "", limitMs: Number.POSITIVE_INFINITY };
@@ -207,6 +230,7 @@ export class Monitor {
 		return candidate.health.hasPassed();
 	}
 
+	/** Returns false while a container that must listen does not. A container with a health check is not tested. */
 	async #listensIfNeeded(candidate: Candidate): Promise<boolean> {
 		const { container } = candidate;
 		if (!this.mustListen || container.State.Health !== undefined) return true;
@@ -214,10 +238,15 @@ export class Monitor {
 		candidate.listener ??= new RepeatedCommand(this.#target.host.engine, container, listensCommand, this.#run.clock);
 		if (await candidate.listener.hasSucceeded()) return true;
 
-		// grep exits with 1 or 2 if it finds nothing. Any other code means that the new image has no grep.
+		// grep exits with 1 or 2 if it finds nothing. Any other code means that the image has no grep, so we cannot tell
+		// and let the container pass.
 		return ![undefined, 1, 2].includes(candidate.listener.exitCode);
 	}
 
+	/**
+	 * Returns each container's obstacle on its routes, if any. A `starting` container must pass its probes, and a `ready`
+	 * one must be in use by all balancers.
+	 */
 	async #findRouteObstacles(candidates: readonly Candidate[]): Promise<readonly [Candidate, Obstacle | undefined][]> {
 		const target = this.#target;
 		const { routes, readyMs } = this.#run;
@@ -225,16 +254,19 @@ export class Monitor {
 			candidates.filter((each) => each.phase === phase).flatMap(({ container }) => this.#routedInstances(container));
 		const listServices = (instances: readonly Instance[]) => [...new Set(instances.map(({ service }) => service))];
 
-		// During a rename, the route still has the name of the previous service.
-		const earlier = routes.baseline.members.all.filter(({ container }) => isAmong(target.containers, container));
-		const withEarlier = (instances: readonly Instance[]) =>
-			instances.length === 0 ? [] : listServices([...instances, ...earlier.map(({ instance }) => instance)]);
+		// During a rename, the balancers still report the route under the previous service's name, so query that service
+		// too.
+		const previousMembers = routes.baseline.members.all.filter(({ container }) =>
+			isAmong(target.containers, container),
+		);
+		const servicesToQuery = (instances: readonly Instance[]) =>
+			instances.length === 0 ? [] : listServices([...instances, ...previousMembers.map(({ instance }) => instance)]);
 
 		const [unprobed, unused] = [routed("starting"), routed("ready")];
-		const probed = await this.#prober.read(withEarlier(unprobed), ({ Node, ID }) =>
+		const probed = await this.#prober.read(servicesToQuery(unprobed), ({ Node, ID }) =>
 			unprobed.some(({ id }) => id === ID && Node === target.host.node),
 		);
-		const report = unused.length === 0 ? probed.report : await target.host.agent.traffic(withEarlier(unused));
+		const report = unused.length === 0 ? probed.report : await target.host.agent.traffic(servicesToQuery(unused));
 
 		return candidates.map((candidate) => {
 			const instances = this.#routedInstances(candidate.container);
@@ -255,6 +287,7 @@ export class Monitor {
 		});
 	}
 
+	/** Moves a container to its next phase if it has no obstacle. Throws if an obstacle has outlasted its time limit. */
 	async #advance(candidate: Candidate, obstacle: Obstacle | undefined): Promise<void> {
 		const { container, startMs } = candidate;
 		const { clock, output, readyMs } = this.#run;
@@ -262,6 +295,7 @@ export class Monitor {
 
 		if (obstacle !== undefined) {
 			const { kind, limitMs } = obstacle;
+			// The time that the container spent starting up does not count towards any limit.
 			const earlier = candidate.obstacle?.kind === "starts" ? undefined : candidate.obstacle;
 			const sinceMs = earlier?.kind === kind ? earlier.sinceMs : nowMs;
 			candidate.obstacle = { kind, sinceMs, firstMs: earlier?.firstMs ?? nowMs };

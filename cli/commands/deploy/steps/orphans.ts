@@ -16,6 +16,7 @@ export async function stopOrphans(orphans: Orphans, context: Context): Promise<v
 	await Promise.all(orphans.containers.map((container) => orphans.host.engine.stop(container)));
 }
 
+/** Starts the orphans that were running before the deployment, and returns them to rotation. */
 export async function restartOrphans(orphans: Orphans): Promise<void> {
 	for (const { Id } of orphans.containers.filter(isRunning)) await orphans.host.engine.start(Id);
 	await setMaintenance(orphans, orphans.containers, "off");

@@ -6,12 +6,20 @@ import { describeSilence } from "./reports.ts";
 
 /** The minimum time between probe rounds. It limits how often each balancer probes an application. */
 const roundMsMin = 400;
-/** A refused connection fails within this time, even if it is queued behind the previous probe. */
+/**
+ * If a probe fails without a response in less than this time, we assume that the connection was refused. This allows
+ * for time spent queued behind the previous probe.
+ */
 const refusalMs = 2_000;
 
+/** Makes each round's token unique within this process. */
 let rounds = 0;
 
-/** Makes the balancers probe instances repeatedly, without ever blocking on a probe. */
+/**
+ * Makes the balancers probe instances repeatedly, without ever blocking on a probe. Probing happens in rounds: a
+ * balancer probes each instance once per token, so we poll with the same token until all results are in, and then
+ * create a new one.
+ */
 export class Prober {
 	readonly #agent: DeployAgent;
 	readonly #clock: Clock;
@@ -24,7 +32,8 @@ export class Prober {
 	}
 
 	/**
-	 * Returns the wanted instances, each with its latest result. A probe is `pending` only until the first one has
+	 * Returns the readings that `isSelected` accepts, each with its latest finished probe. A probe is therefore `pending`
+	 * only until the first one has finished. The next round does not begin until the probes that `isAwaited` accepts have
 	 * finished.
 	 */
 	async read(
@@ -53,7 +62,8 @@ export class Prober {
 		if (Probe.State !== "pending") this.#results.set(readingKey(reading), Probe);
 		const latest = this.#results.get(readingKey(reading)) ?? Probe;
 
-		// If the current probe is taking a long time, the instance is no longer refusing connections.
+		// A refused connection fails quickly. So if the current probe is taking a long time, the instance now accepts
+		// connections, and an earlier refusal is out of date.
 		const wasRefused = latest.Status === undefined && (latest.DurationMs ?? refusalMs) < refusalMs;
 		const isOutdated = wasRefused && this.#clock.monotonicMs() - this.#round.startMs > refusalMs;
 		return { ...reading, Probe: isOutdated ? Probe : latest };

@@ -1,11 +1,15 @@
 /**
- * Recognizes proxies by the processes in their containers, because nothing else shows how a program finds its upstream.
+ * Recognizes proxies by the processes in their containers. Nothing else about a container shows that it is a proxy, or
+ * how it resolves its upstream's address.
  */
 import { DiscoError } from "../../../../lib/errors.ts";
 import type { Host } from "../adapters/hosts.ts";
 import type { Container } from "../plan/container.ts";
 
-/** These programs resolve a name only once, at startup. Other programs are restarted only if a probe shows the need. */
+/**
+ * Matches the programs that resolve a name only once, at startup, and so must be restarted when an address changes.
+ * Other programs are restarted only if a probe fails.
+ */
 const resolvesOnce = /^(?:\S*\/)?(?:nginx|haproxy)\b/;
 const proxy = /^(?:\S*\/)?(?:nginx|haproxy|caddy|traefik|envoy)\b/;
 const init = /^(?:\S*\/)?(?:docker-init|tini|dumb-init)\b/;

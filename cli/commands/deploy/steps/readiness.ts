@@ -8,18 +8,32 @@ import { describeSilence, silenceMsMax } from "./reports.ts";
 import { worseMs } from "./routes.ts";
 import type { Target } from "./target.ts";
 
-/** How long to wait for a route. With correct labels, the registrator and the balancers need much less time. */
+/**
+ * How long to wait for a new container's route to reach the balancers. With correct labels, it takes much less time.
+ */
 export const routingMs = 20_000;
-/** No visitor is waiting for a container in standby, so a cold start may return errors for longer. */
+/**
+ * How long a container in standby may respond worse than the previous version. This is longer than `worseMsMax`, to
+ * allow for a cold start, because no request is waiting for such a container.
+ */
 const worseInStandbyMs = 10_000;
-/** This leaves time for a second probe after one that has timed out. */
+/**
+ * How long a container with a passing health check may leave probes unanswered. A probe times out after ten seconds, so
+ * this allows for a second one.
+ */
 const hangsMs = 11_000;
-/** A balancer tries to connect to a new instance within this time, unless it can do so only after the switch. */
+/**
+ * How long to wait for a balancer to try connecting to an instance that is not probed. Some instances are tried only
+ * after the switch, so the container passes when this time is up.
+ */
 const untriedMs = 2_000;
 
 /** Why a container is not ready, and how long that may last. */
 export interface Obstacle {
-	/** The timer keeps running for as long as this stays the same. */
+	/**
+	 * Identifies the obstacle. The time limit applies for as long as the kind stays the same, and restarts when it
+	 * changes.
+	 */
 	readonly kind: string;
 	/** Printed after the container's name. */
 	readonly text: string;
@@ -29,6 +43,7 @@ export interface Obstacle {
 	readonly passesOnTimeout?: true;
 }
 
+/** Creates an obstacle whose text is its kind followed by the limit, such as "does not listen after 60 s". */
 export function timedObstacle(kind: string, limitMs: number, detail?: string): Obstacle {
 	return { kind, text: `${kind} after ${formatSeconds(limitMs)}`, limitMs, ...(detail !== undefined && { detail }) };
 }
@@ -62,7 +77,8 @@ export function findProbingObstacle(state: RoutingState): Obstacle | undefined {
 		const { kind, text } = obstacle;
 		if (kind === "silent" && /refused/.test(text)) return timedObstacle("does not listen", readyMs);
 
-		// A container that reports itself healthy has finished starting.
+		// How long each kind may last. A container that has passed its health check has finished starting, so it gets less
+		// time to respond.
 		const limits = {
 			pending: Math.max(probeMsMax, readyMs),
 			silent: container.State.Health === undefined ? readyMs : Math.min(readyMs, hangsMs),
@@ -74,6 +90,7 @@ export function findProbingObstacle(state: RoutingState): Obstacle | undefined {
 		return { kind, text: `fails its probe for ${reading.route}: ${text}${advice}`, limitMs: limits[kind] };
 	}
 
+	// For instances without a probe, such as those of TCP routes, it is enough that one balancer can connect.
 	const unprobed = readings.filter(({ ID }) => !readings.some((other) => other.ID === ID && other.Probe !== undefined));
 	if (unprobed.some(({ Reachable }) => Reachable === false)) return timedObstacle("does not listen", readyMs);
 
@@ -93,9 +110,11 @@ export function findRotationObstacle({
 
 	const { node } = target.host;
 	const isReached = (id: string) => readings.some(({ ID, Reachable }) => ID === id && Reachable === true);
+	// Until some balancer has connected to an instance, report the balancer on the instance's own node.
 	const lacking = instances.flatMap(({ id }) => (isReached(id) ? findBalancersNotUsing(report, node, id) : node));
 	if (lacking.length === 0) return undefined;
 
+	// Use a fixed kind, so that the time limit does not restart when the list of balancers changes.
 	const obstacle = timedObstacle(
 		`is not used by the balancer on ${[...new Set(lacking)].sort().join(", ")}`,
 		routingMs,

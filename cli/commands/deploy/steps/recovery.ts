@@ -42,30 +42,34 @@ export class Recovery {
 		}
 	}
 
+	/** Rolls back every rollout that has started. `targets` are all targets of the plan, including untouched ones. */
 	async rollBack(targets: readonly Target[], culprits: readonly Rollout[]): Promise<void> {
 		const { journal, output } = this.#run;
 		await this.#switchBack(this.#begun);
 
-		// Recreated containers need their dependencies in order to start. Containers in standby or without a predecessor
-		// can wait.
+		// Roll back in dependency order, because a recreated container needs its dependencies in order to start. Rollouts
+		// that only have to remove containers are not urgent, so they come last, in reverse order.
 		const canWait = (rollout: Rollout) =>
 			rollout instanceof Start || (rollout instanceof StartFirst && rollout.target.dependents.length === 0);
 		const later = this.#begun.filter(canWait).reverse();
 
-		// A failed stop-first update goes first, because visitors are waiting for it. The services before it have passed,
-		// unless their check was postponed.
+		// A failed stop-first update goes first, because its requests are being held. That is safe because the services
+		// before it have passed their checks. It is not safe if one of those checks was postponed, or if the service uses
+		// another container's network.
 		const mayGoFirst = (rollout: Rollout) =>
 			rollout instanceof StopFirst && !rollout.target.service.definition.network_mode?.includes(":");
-		const first = this.#begun.some(({ isUrgent }) => isUrgent) ? [] : culprits.filter(mayGoFirst).reverse();
+		const isAnyCheckPostponed = this.#begun.some(({ isUrgent }) => isUrgent);
+		const first = isAnyCheckPostponed ? [] : culprits.filter(mayGoFirst).reverse();
 
-		for (const rollout of new Set([...first, ...this.#begun.filter((each) => !canWait(each)), ...later])) {
+		const ordered = new Set([...first, ...this.#begun.filter((each) => !canWait(each)), ...later]);
+		for (const rollout of ordered) {
 			const { target } = rollout;
 			try {
 				const obstacle = await rollout.rollBack(this.#run);
 				this.fates.set(target, obstacle === undefined ? "rolled back" : `not rolled back, because ${obstacle}`);
-				if (obstacle === undefined || isTask(target)) journal.settle(target.key);
+				if (obstacle === undefined || isTask(target)) journal.markDone(target.key);
 			} catch (error) {
-				// The other hosts are still rolled back.
+				// Continue, so that the other services and hosts are still rolled back.
 				printError(error, output);
 				this.fates.set(target, "the rollback failed");
 			}
@@ -79,6 +83,7 @@ export class Recovery {
 		await this.#run.journal.save();
 	}
 
+	/** Recreates an untouched service if it uses the network of a container that the rollback has replaced. */
 	async #reattach(target: Target): Promise<void> {
 		if (this.fates.has(target) || !target.service.definition.network_mode?.startsWith("service:")) return;
 
@@ -90,7 +95,7 @@ export class Recovery {
 	}
 }
 
-/** Prints an expected error, and rethrows any other. */
+/** Prints a `DiscoError`, with secrets redacted. Rethrows any other error, because that indicates a bug. */
 export function printError(error: unknown, output: Output): void {
 	if (!(error instanceof DiscoError)) throw error;
 	const isBadVersion = error instanceof BadVersion;

@@ -17,12 +17,12 @@ export async function rejectUnsafePlan(targets: readonly Target[], { choices }: 
 
 		if (movedData.length > 0 && !choices.allowsNewMounts)
 			throw deployError(
-				`${service.name}${where} would leave its data behind, because this moves ${movedData.join(", and ")}; deploy from the same directory as before, or use -allow-new-mounts to accept the move`,
+				`${service.name}${where} would lose access to its data, because the deployment changes the source of ${movedData.join(", and ")}; deploy from the same directory as before, or use -allow-new-mounts to accept the move`,
 			);
 
 		if (target.rivalWriter !== undefined)
 			throw deployError(
-				`${service.name}${where} would write to ${target.rivalWriter}; if you have renamed that service, deploy with -remove-orphans, and if they can share the data, set order: start-first`,
+				`${service.name}${where} would write to ${target.rivalWriter}; if you have renamed that container's service, deploy with -remove-orphans; if the two can share the data, set order: start-first`,
 			);
 
 		await requirePreviousImage(target);
@@ -30,8 +30,8 @@ export async function rejectUnsafePlan(targets: readonly Target[], { choices }: 
 }
 
 /**
- * Fails if the image that a rollback would need is gone. containerd's image store deletes a running container's image
- * when a build outside of disco takes over its name.
+ * Fails if the image that a rollback would need no longer exists. This happens with containerd's image store, which
+ * deletes a running container's image when a build outside of disco takes over its name.
  */
 async function requirePreviousImage(target: Target): Promise<void> {
 	const { action, service, host, where, previous } = target;
@@ -41,14 +41,14 @@ async function requirePreviousImage(target: Target): Promise<void> {
 	for (const { Name, Image } of previous.filter(isRunning)) {
 		if ((await host.engine.image(Image)) !== undefined) continue;
 		throw deployError(
-			`the image of ${Name}${where} no longer exists, so a failure could not be rolled back; replace it once with docker compose up -d ${service.name}, and from then on build and pull with disco deploy`,
+			`the image of ${Name}${where} no longer exists, so a failure could not be rolled back; replace the container once with docker compose up -d ${service.name}, and from then on build and pull with disco deploy`,
 		);
 	}
 }
 
 /**
- * Fails if a balancer does not support standby. Version 0.5.0 would send visitors to a container that has not been
- * probed.
+ * Fails if a balancer does not support standby. A balancer of version 0.5.0 would send requests to a new container
+ * before it has been probed.
  */
 export function requireStandby(targets: readonly Target[], { report }: Baseline): void {
 	if (!targets.some(({ action, hadRoute }) => isReplacement(action) && hadRoute)) return;

@@ -24,11 +24,13 @@ export interface ReleaseChanges {
 	readonly removed: readonly string[];
 	/** Maps each previous name to the new one. */
 	readonly renamed: ReadonlyMap<string, string>;
+	/** Whether the deployment changed only settings, and no image. */
 	readonly hasNewSettings: boolean;
 }
 
 /** Keeps the images of a project's recent releases on its hosts, and the release history in the cluster. */
 export class Releases {
+	/** The releases, newest first. */
 	list: readonly Release[];
 	readonly #project: Project;
 	readonly #hosts: readonly [Host, ...Host[]];
@@ -46,8 +48,8 @@ export class Releases {
 	}
 
 	/**
-	 * Returns the images of the containers that are serving. A stopped container counts if its service has no running
-	 * one.
+	 * Returns the image that each service currently runs on each host. Prefers a container that is serving, then any
+	 * running one, and then a stopped one.
 	 */
 	async readPresent(): Promise<ReleasedImages> {
 		const images: Record<string, ReleasedImage> = {};
@@ -61,7 +63,8 @@ export class Releases {
 
 				const container = serving.find(isRunning) ?? own.find(isRunning) ?? own[0];
 
-				// A task that exits on its own, such as a migration, is not part of a release.
+				// A task that exits on its own, such as a migration, is not part of a release. A service that is in the last
+				// release is not a task, even if it has exited.
 				const isTask = own.every(hasCompleted) && this.list[0]?.Images[key] === undefined;
 				if (container !== undefined && !isTask)
 					images[key] = { Name: this.#originalName(container) ?? image, Id: container.Image };
@@ -80,8 +83,9 @@ export class Releases {
 	}
 
 	/**
-	 * Tags the running images, because containerd's image store deletes an image when a build or a pull takes over its
-	 * last name. If they were started with plain Compose, they are also recorded as a release.
+	 * Tags the running images so that they stay available for a rollback, because containerd's image store deletes an
+	 * image when a build or a pull takes over its last name. Also records them as a release, in case they were started
+	 * with plain Compose.
 	 */
 	async keepRunning(): Promise<void> {
 		const { pending } = this.#journal;
@@ -91,7 +95,8 @@ export class Releases {
 			const containers = (await host.containers()).filter(isRunning);
 
 			for (const container of containers) {
-				// A service that is no longer in the Compose file may have been renamed.
+				// Skip jobs and unselected services. Include a service that is no longer in the Compose file, because it may
+				// have been renamed.
 				const name = serviceName(container);
 				const service = this.#project.all.find((each) => each.name === name);
 				if (service !== undefined && (service.isJob || !this.#project.services.includes(service))) continue;
@@ -99,7 +104,10 @@ export class Releases {
 				const key = `${name}@${host.node}`;
 				const running = { Name: this.#originalName(container) ?? service?.image ?? name, Id: container.Image };
 				const exists = await host.engine.tagImage(running.Id, keptName(this.#project.name, running));
-				if (exists && (pending[key]?.includes(shortId(container)) ?? true)) proven[key] ??= running;
+
+				// A container that an unfinished deployment has started may be broken, so it is not part of a release.
+				const isProven = pending[key]?.includes(shortId(container)) ?? true;
+				if (exists && isProven) proven[key] ??= running;
 			}
 		}
 
@@ -135,6 +143,7 @@ export class Releases {
 		this.list = list;
 	}
 
+	/** Removes our tags from the images that neither a container nor a recorded release uses. */
 	async #prune(host: Host, { output }: Context): Promise<void> {
 		const { name: project } = this.#project;
 		const used = (await host.containers()).map(({ Image }) => ({ Name: "", Id: Image }));
@@ -152,7 +161,10 @@ export class Releases {
 		}
 	}
 
-	/** Returns the services that an unfinished deployment left on a different image than the last release. */
+	/**
+	 * Returns the services (`SERVICE@NODE`) that an unfinished deployment has left on an image that is not in the last
+	 * release.
+	 */
 	async findAhead(): Promise<readonly string[]> {
 		const [last] = this.list;
 		const pending = Object.keys(this.#journal.pending);
@@ -164,7 +176,10 @@ export class Releases {
 		);
 	}
 
-	/** Returns the selected services that ran on a live machine that is not one of the hosts, as `SERVICE@NODE`. */
+	/**
+	 * Returns the selected services (`SERVICE@NODE`) that the last release ran on cluster nodes that were not listed with
+	 * -H.
+	 */
 	findElsewhere(): readonly string[] {
 		const others = this.#hosts[0].nodes.filter((node) => !this.#hosts.some((host) => host.node === node));
 		const keys = this.#project.services.flatMap(({ name }) => others.map((node) => `${name}@${node}`));

@@ -3,7 +3,10 @@ import type { DeployAgent } from "../adapters/agent.ts";
 import { type Context, polls } from "../context.ts";
 import { deployError } from "../errors.ts";
 
-/** It takes a few seconds until all balancers have found a new leader, and a busy balancer can miss queries. */
+/**
+ * How long a balancer may be silent, that is, missing from the traffic reports. Short gaps are normal, because the
+ * balancers need a few seconds to find a new leader, and a busy one can miss a query.
+ */
 export const silenceMsMax = 30_000;
 
 /**
@@ -16,7 +19,9 @@ export function describeSilence({ Balancers, Silent }: TrafficReport): string | 
 }
 
 export function silenceError(silence: string): Error {
-	return deployError(`${silence}; each balancer needs a running HAProxy and this version of disco. See disco status`);
+	return deployError(
+		`${silence}; each balancer needs a running HAProxy and this version of disco. Run disco status for details`,
+	);
 }
 
 /** Waits for a report that includes all live balancers. Fails if one of them stays silent for too long. */

@@ -8,17 +8,24 @@ import type { Finding } from "./route-probes.ts";
 import type { Run } from "./run-context.ts";
 import { readContainers, type Target } from "./target.ts";
 
-/** The update of one service on one host. */
+/**
+ * Carries out the update of one service on one host. Each subclass implements one strategy: `Job`, `Start`,
+ * `StartFirst` or `StopFirst`.
+ */
 export abstract class Rollout {
 	readonly target: Target;
 	readonly monitor: Monitor;
 	/** The first failure that did not abort the deployment, for example because of `failure_action: continue`. */
 	ignoredFailure: BadVersion | undefined;
-	/** Set if a route will keep failing until a later service is replaced. A watch would only delay that. */
+	/**
+	 * Set if a dependent's route fails with this new version, but may recover once a later rollout replaces that
+	 * dependent. The traffic watch is then skipped, because it would only prolong the outage.
+	 */
 	isUrgent = false;
 	protected readonly run: Run;
 	protected readonly dependents: Dependents;
 
+	/** By default, the new containers may restart during startup only if no previous version is running. */
 	constructor(target: Target, run: Run, isLenient = !target.previous.some(isRunning)) {
 		this.target = target;
 		this.run = run;
@@ -29,14 +36,14 @@ export abstract class Rollout {
 	/** Starts the new version, in a way that `rollBack` can undo. */
 	abstract apply(): Promise<void>;
 
-	/** Returns why the new version stays, or undefined if the previous state was restored. */
+	/** Undoes `apply`. Returns undefined if the previous state was restored, and otherwise the reason why it was not. */
 	abstract rollBack(run: Run): Promise<string | undefined>;
 
 	containers(): Promise<readonly Container[]> {
 		return readContainers(this.target);
 	}
 
-	/** Returns the containers that stay after the update, and those that still have to go. */
+	/** Splits the service's containers into those that remain after the update, and those that have yet to be removed. */
 	async partition(): Promise<Record<"current" | "obsolete", readonly Container[]>> {
 		const all = await this.containers();
 		const obsolete = all.filter((container) => isAmong(this.target.obsolete, container));
@@ -44,8 +51,8 @@ export abstract class Rollout {
 	}
 
 	/**
-	 * Stops the drained containers, but keeps them for a rollback. Returns whether any dependent proxies were restarted,
-	 * because those only now start to use the new version.
+	 * Stops the drained containers, but keeps them for a rollback. Returns whether there are dependent proxies that cache
+	 * addresses. Those have used the old containers until now, so the caller must watch their traffic again.
 	 */
 	async stopObsolete(run: Run): Promise<boolean> {
 		const obsolete = (await this.partition()).obsolete.filter(({ State }) => State.Status !== "exited");
@@ -53,6 +60,7 @@ export abstract class Rollout {
 
 		const hasProxies = (await this.dependents.findPinned()).length > 0;
 		if (hasProxies) {
+			// Restarting the proxies disrupts requests, which must not count against the new version.
 			run.routes.stopCounting();
 			await this.dependents.hold(run);
 		}
@@ -60,7 +68,7 @@ export abstract class Rollout {
 		await stopContainers(this.target, obsolete, run);
 		await this.dependents.refresh(run);
 
-		if (hasProxies) await this.verify(this.requireRoutes(this.dependents.has, run));
+		if (hasProxies) await this.verify(this.requireRoutes(this.dependents.ownsFinding, run));
 		await this.releaseDependents(run);
 		return hasProxies;
 	}
@@ -75,7 +83,8 @@ export abstract class Rollout {
 	}
 
 	/**
-	 * Fails if a selected route responds worse than before, unless that route's container is still due to be replaced.
+	 * Fails if a selected route responds worse than before. If a later rollout will replace that route's container, this
+	 * only prints a warning.
 	 */
 	protected async requireRoutes(isSelected: (finding: Finding) => boolean, run: Run): Promise<void> {
 		const finding = await run.routes.awaitProbes(isSelected, run, (each) => this.repair(each, run));
@@ -87,7 +96,10 @@ export abstract class Rollout {
 		this.isUrgent = true;
 	}
 
-	/** Reports a route failure, together with the new version's log. */
+	/**
+	 * Throws `BadVersion` for a failing route, with the new version's log as details, unless the service tolerates
+	 * failures.
+	 */
 	async fail(text: string): Promise<void> {
 		const failure = await this.monitor.blame(text);
 		await this.verify(Promise.reject(failure));
@@ -104,6 +116,7 @@ export abstract class Rollout {
 		}
 	}
 
+	/** Returns whether the deployment continues despite this failure. If so, it also prints and records the failure. */
 	protected tolerates(failure: BadVersion): boolean {
 		if (this.target.service.failureAction !== "continue") return false;
 
@@ -147,7 +160,9 @@ export abstract class Rollout {
 		await monitor.await("ready");
 	}
 
-	/** Called when the new version is about to receive requests. */
+	/**
+	 * Records that the obsolete containers now count as replaced. Called just before the new version receives requests.
+	 */
 	protected markReplaced(): void {
 		const { routes } = this.run;
 		routes.due = routes.due.filter((container) => !isAmong(this.target.obsolete, container));

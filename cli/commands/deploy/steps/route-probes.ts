@@ -9,13 +9,16 @@ import { type Member, Members } from "./members.ts";
 import { Prober } from "./prober.ts";
 import { describeSilence } from "./reports.ts";
 
-/** An instance of a route that responds worse than before the deployment. */
+/**
+ * A problem with a route: one of its instances responds worse than before the deployment, or it has no instances left.
+ */
 export interface Finding extends ProbeObstacle {
 	readonly route: string;
 	/** Undefined if the route has no instances left. */
 	readonly member: Member | undefined;
 	/** The member's container or, without a member, the containers that the route used to have. */
 	readonly containers: readonly Container[];
+	/** The HTTP status of the probe, if there was a response. */
 	readonly status?: number | undefined;
 }
 
@@ -44,6 +47,7 @@ export class RouteProbes {
 
 	async read(): Promise<RouteResults> {
 		const members = await Members.read(this.#hosts);
+		// Ignore the instances that are in standby (role `waits`).
 		const isServing = (reading: Reading) =>
 			members.find(reading) !== undefined && (reading.Role !== "waits" || reading.InRotation);
 		const { report, readings } = await this.#prober.read(
@@ -74,12 +78,15 @@ export class RouteProbes {
 				: before?.probe;
 			const obstacle = findProbeObstacle(reading, previousProbe);
 
+			// An instance that was already failing is not this deployment's fault, so it is reported only while its probe is
+			// pending.
 			const hadWorked = previousProbe !== undefined && previousProbe.State !== "fails";
 			if (obstacle !== undefined && (hadWorked || obstacle.kind === "pending"))
 				findings.push({ ...obstacle, route, member, containers: [member.container], status: Probe?.Status });
 		}
 
-		// A balancer may lag behind the agent, so a route that a new container had when it was ready must still be there.
+		// Report routes that have disappeared. This covers the baseline's routes, and those that new containers had when
+		// they became ready, because the balancers may have dropped one of those since.
 		const owners = [...this.#baseline.routes].map(([route, { containers }]) => [route, containers] as const);
 		for (const [route, containers] of new Map([...owners, ...this.#expected])) {
 			if (!probes.has(route))

@@ -20,29 +20,34 @@ import type { Baseline } from "./baseline.ts";
 import type { Members } from "./members.ts";
 import { describeSilence, silenceMsMax } from "./reports.ts";
 
-/** A route as a whole, or only its new containers. */
+/**
+ * The traffic that one `TrafficWindow` evaluates: either all requests to a route, or only those to its new containers.
+ */
 interface Subject {
 	readonly route: string;
 	/** The name at the start of a failure message. */
 	readonly name: string;
 	readonly window: TrafficWindow;
+	/** The counters at the start of the watch. */
 	readonly start: Counters;
 	latest: Counters;
+	/** Extracts the relevant counters from a report. */
 	readonly counters: (report: TrafficReport) => Counters;
 }
 
 interface Selection {
 	/** The containers that this deployment has started. */
 	readonly added: readonly Container[];
-	/** The containers that it has yet to replace. Their routes are checked after that. */
+	/** The containers that it has yet to replace. Their routes are skipped, and evaluated after the replacement. */
 	readonly due: readonly Container[];
 }
 
-/** Evaluates the visitors' requests to the project's routes from a given moment on. */
+/** Evaluates the real requests to the project's HTTP routes, starting from the moment when this object is created. */
 export class RouteTraffic {
 	readonly services: readonly string[];
 	readonly #subjects: Subject[] = [];
 	readonly #startMs: number;
+	/** Whether the last report included all balancers. */
 	#isComplete = true;
 
 	constructor(baseline: Baseline, members: Members, { added, due }: Selection, report: TrafficReport, nowMs: number) {
@@ -60,20 +65,22 @@ export class RouteTraffic {
 			if (/^(?:tcp|tls):/.test(route) || own.some(belongsTo(due))) continue;
 
 			const before = baseline.routes.get(route);
-			const add = (isNew: boolean, name: string, counters: Subject["counters"]) => {
-				const window = new TrafficWindow(before?.usual ?? noCounts, !isNew, nowMs);
+			const watchTraffic = (scope: "new-containers" | "route", name: string, counters: Subject["counters"]) => {
+				const toleratesBurst = scope === "route";
+				const window = new TrafficWindow(before?.usual ?? noCounts, toleratesBurst, nowMs);
 				this.#subjects.push({ route, name, window, counters, start: counters(report), latest: new Map() });
 			};
 
-			const fresh = own.filter(belongsTo(added)).flatMap((reading) => members.find(reading) ?? []);
-			const names = [...new Set(fresh.map(({ container, where }) => container.Name + where))].join(", ");
-			const isFresh = (reading: Reading) => reading.route === route && belongsTo(added)(reading);
-			if (fresh.length > 0) add(true, names, (now) => instanceCounters(listReadings(now).filter(isFresh)));
+			const newMembers = own.filter(belongsTo(added)).flatMap((reading) => members.find(reading) ?? []);
+			const names = [...new Set(newMembers.map(({ container, where }) => container.Name + where))].join(", ");
+			const isNew = (reading: Reading) => reading.route === route && belongsTo(added)(reading);
+			if (newMembers.length > 0)
+				watchTraffic("new-containers", names, (now) => instanceCounters(listReadings(now).filter(isNew)));
 
-			// The route's own counts also include the balancer's 503s. A route that was already broken does not count against
-			// this deployment.
+			// Also watch the route as a whole, because only its counts include the balancer's own 503 responses. Skip a route
+			// that was already broken, which is not this deployment's fault.
 			const wasWorking = before !== undefined && (before.probe?.State !== "fails" || before.usual.Responses > 0);
-			if (wasWorking) add(false, route, (now) => routeCounters(now, route));
+			if (wasWorking) watchTraffic("route", route, (now) => routeCounters(now, route));
 		}
 	}
 
@@ -88,23 +95,32 @@ export class RouteTraffic {
 		});
 	}
 
+	/**
+	 * Returns whether the watch should be extended, because a balancer is not reporting or the results are inconclusive.
+	 */
 	isUndecided(monitorMs: number, nowMs: number): boolean {
 		if (!this.#isComplete && nowMs - this.#startMs < monitorMs + silenceMsMax) return true;
 		return this.#subjects.some(({ window }) => window.isUndecided(monitorMs, nowMs));
 	}
 
+	/**
+	 * Makes the final decision at the end of the watch. Returns a description of the failure, or undefined if all routes
+	 * pass.
+	 */
 	conclude(): string | undefined {
 		if (!this.#isComplete) return "cannot evaluate the traffic, because a balancer is not reporting it";
 		return this.#findFailure(({ window }) => window.conclude());
 	}
 
-	/** Returns the requests of a route since the start. */
+	/** Returns a route's requests since the start of the watch. */
 	counts(route: string): TrafficCounts {
 		return this.#subjects.findLast((subject) => subject.route === route)?.window.counts ?? noCounts;
 	}
 
 	/** Summarizes all routes. Returns undefined if the project has no HTTP route. */
 	describe(): { readonly text: string; readonly warnings: readonly string[] } | undefined {
+		// Use one window per route, so that no request is counted twice. The last one covers the whole route, if there is
+		// one.
 		const windows = [...new Map(this.#subjects.map(({ route, window }) => [route, window])).values()];
 		if (windows.length === 0) return undefined;
 

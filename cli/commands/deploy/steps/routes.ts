@@ -11,7 +11,10 @@ import { readCompleteReport, silenceMsMax } from "./reports.ts";
 import { type Finding, RouteProbes, type RouteResults } from "./route-probes.ts";
 import { RouteTraffic } from "./route-traffic.ts";
 
-/** A response that is worse than before, and does not indicate a startup, has this long to improve. */
+/**
+ * How long an instance may respond worse than before the deployment, if its response does not suggest that it is
+ * starting.
+ */
 export const worseMs = 3_000;
 
 /** A route that is failing for its visitors. */
@@ -23,16 +26,21 @@ export interface Outage {
 /** Compares all routes of the project with their state before the deployment. */
 export class ProjectRoutes {
 	readonly baseline: Baseline;
-	/** The containers that this deployment has started, and those that it removes. */
+	/** The containers that this deployment has started. */
 	readonly added: Container[] = [];
+	/** The containers that this deployment removes. */
 	readonly obsolete: readonly Container[];
-	/** The routes that new containers had when they became ready. */
+	/**
+	 * The routes that new containers had when they became ready, each with one of those containers. They must not
+	 * disappear.
+	 */
 	readonly expected = new Map<string, readonly Container[]>();
-	/** The obsolete containers whose turn has not come yet. */
+	/** The obsolete containers whose services have not been updated yet. */
 	due: readonly Container[];
 	/** The requests since the last switch; undefined while a step is expected to disrupt them. */
 	traffic: RouteTraffic | undefined;
 	readonly #hosts: readonly [Host, ...Host[]];
+	/** Like `traffic`, but kept after counting has stopped, for the final report. */
 	#lastTraffic: RouteTraffic | undefined;
 	#isJudging = true;
 
@@ -74,13 +82,16 @@ export class ProjectRoutes {
 		return failedRequests(counts.reduce(addCounts, noCounts));
 	}
 
-	/** Called when the user has accepted a failure, which the routes would otherwise report again. */
+	/**
+	 * Disables all route checks after a failure that `failure_action: continue` tolerates, because they would report it
+	 * again.
+	 */
 	stopJudging(): void {
 		this.#isJudging = false;
 		this.stopCounting();
 	}
 
-	/** Describes a route whose traffic is doing worse than before. */
+	/** Reads the latest counts. Returns a description of the first route that is doing worse than before, if any. */
 	async checkTraffic({ clock }: Context): Promise<string | undefined> {
 		const { traffic } = this;
 		if (traffic === undefined) return undefined;
@@ -90,8 +101,8 @@ export class ProjectRoutes {
 	}
 
 	/**
-	 * Probes until no selected instance responds worse than before. Returns the first finding that persists for too long.
-	 * `repair` may try to fix a finding, and returns whether it did anything.
+	 * Probes until no selected instance responds worse than before, and then returns undefined. If a problem persists for
+	 * too long, it returns that finding instead. `repair` may try to fix a finding, and returns whether it did anything.
 	 */
 	async awaitProbes(
 		isSelected: (finding: Finding) => boolean,
@@ -101,7 +112,7 @@ export class ProjectRoutes {
 		if (!this.#isJudging) return undefined;
 
 		let probes = new RouteProbes(this.#hosts, this.baseline, this.expected, context);
-		const sinceMs = new Map<string, number>();
+		const firstSeenMs = new Map<string, number>();
 
 		for await (const elapsedMs of polls(context)) {
 			const { findings } = await probes.read();
@@ -111,42 +122,50 @@ export class ProjectRoutes {
 			for (const finding of open) {
 				const { kind, route, member } = finding;
 				const key = `${kind} ${route} ${member?.container.Id}`;
-				const lastedMs = elapsedMs - (sinceMs.get(key) ?? elapsedMs);
-				sinceMs.set(key, elapsedMs - lastedMs);
+				const sinceMs = firstSeenMs.get(key) ?? elapsedMs;
+				firstSeenMs.set(key, sinceMs);
+				const lastedMs = elapsedMs - sinceMs;
 
-				if (kind !== "pending" && lastedMs > worseMs / 3 && (await repair(finding))) {
+				// After a repair, the earlier results are out of date, so start over.
+				const mayRepair = kind !== "pending" && lastedMs > worseMs / 3;
+				if (mayRepair && (await repair(finding))) {
 					probes = new RouteProbes(this.#hosts, this.baseline, this.expected, context);
-					sinceMs.clear();
+					firstSeenMs.clear();
 					break;
 				}
 
-				const isQuick = kind === "worse" || this.isDue(finding);
-				if (lastedMs > (isQuick ? worseMs : Math.max(context.readyMs, probeMsMax))) return finding;
+				const isUnlikelyToRecover = kind === "worse" || this.isDue(finding);
+				const limitMs = isUnlikelyToRecover ? worseMs : Math.max(context.readyMs, probeMsMax);
+				if (lastedMs > limitMs) return finding;
 			}
 		}
 		return undefined;
 	}
 
 	/**
-	 * Returns whether a later step will replace the finding's container. Its successor may work with the other new
-	 * containers.
+	 * Returns whether a later step will replace the finding's container. If so, the problem may be temporary, because the
+	 * replacement may be compatible with the other new containers.
 	 */
 	isDue({ kind, containers }: Finding): boolean {
 		return kind !== "pending" && containers.some((container) => isAmong(this.due, container));
 	}
 
 	/**
-	 * Returns the routes that are failing now, whether or not they failed before, and the routes that are gone. Waits up
-	 * to `patienceMs` for them to improve, and up to `startMs` for those that seem to be starting.
+	 * Probes all routes, and returns their final state. Waits up to `recoveryMs` for failing routes to recover, and up to
+	 * `startupMs` for instances that seem to be starting.
 	 */
 	async findOutages(
 		patienceMs: number,
 		context: Context,
 		startMs = 0,
 	): Promise<{
+		/** The routes that are down, whether or not they were down before. */
 		outages: readonly Outage[];
+		/** The routes whose probe fails as it did before, although their real requests succeed. */
 		doubts: readonly Outage[];
+		/** The routes that the deployment has removed on purpose. */
 		gone: readonly string[];
+		/** The routes that respond worse than before, or have no instances. */
 		worse: readonly Outage[];
 	}> {
 		const probes = new RouteProbes(this.#hosts, this.baseline, this.expected, context);
@@ -160,8 +179,8 @@ export class ProjectRoutes {
 				throw deployError(`cannot probe ${pending.route}: ${pending.text}`);
 			if (pending !== undefined) continue;
 
-			if (results.findings.some(({ kind }) => kind === "silent" || kind === "starting") && elapsedMs < startMs)
-				continue;
+			const mayBeStarting = results.findings.some(({ kind }) => kind === "silent" || kind === "starting");
+			if (mayBeStarting && elapsedMs < startMs) continue;
 			if (elapsedMs >= patienceMs || failing().length === 0) break;
 		}
 
@@ -187,17 +206,21 @@ export class ProjectRoutes {
 		this.#lastTraffic = undefined;
 	}
 
+	/** Returns an outage if nearly all of the route's requests fail, or if its probe fails. */
 	#findOutage(route: string, probe: InstanceProbe | undefined): Outage | undefined {
 		const counts = this.#lastTraffic?.counts(route) ?? noCounts;
 		const [failed, finished] = [failedRequests(counts), finishedRequests(counts)];
 		if (failed >= 2 && failed >= 0.9 * finished) return { route, reason: `${failed} of ${finished} requests failed` };
 		if (probe?.State !== "fails") return undefined;
 
-		// The probed path may always have failed, while visitors use other paths.
 		const before = this.baseline.routes.get(route);
-		const isAsBefore = before?.probe?.State === "fails" && before.probe.Status === probe.Status;
-		const evidence = finished > 0 || !isAsBefore ? counts : before.usual;
-		return isAsBefore && mostlySucceed(evidence) ? undefined : { route, reason: probe.Text };
+		const failsAsBefore = before?.probe?.State === "fails" && before.probe.Status === probe.Status;
+		if (!failsAsBefore) return { route, reason: probe.Text };
+
+		// The probed path may always have failed, while real requests use other paths. Let those requests decide or, if
+		// there were none during the deployment, the requests from before it.
+		const evidence = finished > 0 ? counts : before.usual;
+		return mostlySucceed(evidence) ? undefined : { route, reason: probe.Text };
 	}
 
 	/** A route was removed on purpose if all its containers were replaced, and no new container claims it. */
@@ -210,6 +233,7 @@ export class ProjectRoutes {
 	}
 }
 
+/** Returns whether there are more successful responses than failed requests. */
 function mostlySucceed(counts: TrafficCounts): boolean {
 	return counts.Responses - counts.ServerErrors - counts.ClientErrors > failedRequests(counts);
 }

@@ -14,6 +14,7 @@ export interface SavedContainer {
 	readonly files: ReadonlyMap<string, Buffer>;
 }
 
+/** Saves what is needed to recreate a container after Compose has removed it. */
 export async function saveContainer({ host, service }: Target, container: Container): Promise<SavedContainer> {
 	const { configs = [], secrets = [] } = service.definition;
 	const paths = [
@@ -30,7 +31,10 @@ export async function saveContainer({ host, service }: Target, container: Contai
 	return { container, files };
 }
 
-/** Creates a stopped copy under a temporary name in Compose's format, and returns its ID. */
+/**
+ * Recreates a saved container without starting it, and returns the new ID. The copy has a temporary name in the format
+ * that Compose uses, `HEX_NAME`, because the original name is still taken.
+ */
 export async function restoreContainer(
 	{ host: { engine }, neighbours }: Target,
 	{ container, files }: SavedContainer,
@@ -38,6 +42,9 @@ export async function restoreContainer(
 	const { Config, HostConfig, NetworkSettings } = container;
 	const project = Config.Labels?.["com.docker.compose.project"] ?? "";
 	const image = await findImageName(engine, project, { Name: Config.Image, Id: container.Image });
+
+	// By default, the hostname is the container's ID, or comes from the container whose network it shares. Do not copy
+	// that.
 	const hasOwnHostname = Config.Hostname !== shortId(container) && !HostConfig.NetworkMode.startsWith("container:");
 
 	// A container whose network or volumes this one shares may have been recreated too, so refer to it by name.
@@ -65,7 +72,8 @@ export async function restoreContainer(
 	});
 
 	for (const [path, archive] of files) {
-		// Upload an empty file first, so that Docker creates the parent directories.
+		// Upload an empty file first, so that Docker creates the parent directories. This works only if the path fits into
+		// a tar header.
 		if (Buffer.byteLength(path) <= tarNameBytesMax)
 			await engine.upload(id, "/", Buffer.concat([...encodeTar([{ name: path.slice(1), pieces: [] }], 0)]));
 		await engine.upload(id, posix.dirname(path), archive);
@@ -74,8 +82,8 @@ export async function restoreContainer(
 }
 
 /**
- * Drops a MAC address that Docker derived from the IP address, as it did before version 28. Another container may have
- * that IP address now.
+ * Returns the MAC address, or undefined if Docker derived it from the IP address, as it did before version 28. A
+ * derived address must not be reused, because another container may have that IP address now.
  */
 function unlessDerived(macAddress: unknown): unknown {
 	return String(macAddress).startsWith("02:42:") ? undefined : macAddress;

@@ -18,7 +18,7 @@ import { StopFirst } from "./stop-first.ts";
 import type { Target } from "./target.ts";
 import { watch } from "./watch.ts";
 
-/** Streams have this long to finish, or the service's `stop_grace_period` if that is longer. */
+/** Open requests and streams have this long to finish, or the service's `stop_grace_period` if that is longer. */
 const drainMsMin = 30_000;
 
 const strategies = { job: Job, start: Start, "start-first": StartFirst, "stop-first": StopFirst };
@@ -30,12 +30,16 @@ export interface Plan {
 	readonly targets: readonly Target[];
 	/** The orphans to remove. */
 	readonly orphans: readonly Orphans[];
-	/** The keys of the targets that an earlier run left on a newer image than the last release. */
+	/** The keys of the targets that an earlier, unfinished run has left on an image that is not in the last release. */
 	readonly ahead?: readonly string[];
 }
 
-/** The steps of a successful deployment. Everything before `commit` can be rolled back as a whole. */
+/**
+ * Runs the three phases of a successful deployment: `apply` starts the new versions, `retire` stops the old containers,
+ * and `commit` removes them. Everything before `commit` can be rolled back as a whole.
+ */
 export class Sequence {
+	/** The rollouts that have started so far, in order. */
 	readonly begun: Rollout[] = [];
 	hasStoppedOrphans = false;
 	isCommitted = false;
@@ -56,9 +60,10 @@ export class Sequence {
 		for (const targets of groupBy(this.#plan.targets, ({ service }) => service.name).values())
 			await this.#applyService(targets);
 
-		// Services that replace nothing share one watch, so that a first deployment does not wait for each in turn.
+		// Services that replace nothing are watched together, so that a first deployment does not wait for each one
+		// separately.
 		const starts = this.begun.filter((rollout) => rollout instanceof Start);
-		for (const start of starts) await start.settle();
+		for (const start of starts) await start.awaitServing();
 		if (starts.length === 0) return;
 
 		await this.#run.routes.startCounting(this.#run);
@@ -80,7 +85,8 @@ export class Sequence {
 			await this.#awaitDependencies(rollout);
 			await this.#checkAll();
 
-			// A job may disrupt the previous version, and a switch starts its own count.
+			// Stop counting requests. A job may disrupt the previous version, and each switch to a new version starts a new
+			// count.
 			run.routes.stopCounting();
 
 			run.journal.open(target.key, target.previous);
@@ -94,7 +100,10 @@ export class Sequence {
 		if (overlapping.length > 0) await StartFirst.switchOver(overlapping, run);
 	}
 
-	/** Applies `condition: service_healthy`, which Compose ignores with `--no-deps`. */
+	/**
+	 * Waits for the dependencies with `condition: service_healthy`. We must do this ourselves, because Compose ignores
+	 * the condition with `--no-deps`.
+	 */
 	async #awaitDependencies({ target, monitor }: Rollout): Promise<void> {
 		const { service, host, action } = target;
 
@@ -102,9 +111,9 @@ export class Sequence {
 			const isDependency = (other: Target) => other.service.name === name && other.host === host;
 			if (!this.#plan.targets.some(isDependency)) continue;
 
-			// A replacement is checked strictly, so it must not fail just because a new dependency is still starting.
+			// A replacement may not crash even once, so first wait until a newly started dependency is ready.
 			const started = this.begun.find((rollout) => isDependency(rollout.target));
-			if (started instanceof Start && isReplacement(action)) await started.settle();
+			if (started instanceof Start && isReplacement(action)) await started.awaitServing();
 			if (condition !== "service_healthy" || required === false) continue;
 
 			for await (const _ of polls(this.#run)) {
@@ -123,7 +132,7 @@ export class Sequence {
 		await this.#drainAll();
 		await this.#run.journal.save();
 
-		// An old container may need its dependencies until it has stopped.
+		// Stop in reverse dependency order, because an old container may need its dependencies until it has stopped.
 		const run = uninterrupted(this.#run);
 		const behindProxies: Rollout[] = [];
 		for (const rollout of this.begun.toReversed()) if (await rollout.stopObsolete(run)) behindProxies.push(rollout);
@@ -132,6 +141,7 @@ export class Sequence {
 		for (const each of orphans) await stopOrphans(each, run);
 		await this.#requireRoutes(run);
 
+		// Proxies that cache addresses have only now begun to use the new versions, so their traffic needs another watch.
 		if (behindProxies.length > 0) {
 			await run.routes.startCounting(run);
 			await watch(behindProxies, run);
@@ -157,6 +167,7 @@ export class Sequence {
 		await this.#checkAll();
 	}
 
+	/** Fails if any route responds worse than before. Restarts containers that may still use an old address. */
 	async #requireRoutes(run: Run): Promise<void> {
 		const repair = async (finding: Finding) => {
 			for (const rollout of this.begun) {
@@ -173,12 +184,14 @@ export class Sequence {
 		for (const rollout of this.begun) await rollout.verify(rollout.monitor.check());
 	}
 
-	/** Removes the old containers. */
+	/** Removes the old containers. From here on, the deployment cannot be rolled back. */
 	async commit(): Promise<void> {
 		const run = uninterrupted(this.#run);
 		const partitions = await Promise.all(
 			this.begun.map(async (each) => ({ target: each.target, ...(await each.partition()) })),
 		);
+
+		// Record the new containers as the ones to keep, in case this command is killed before it has finished.
 		for (const { target, current } of partitions) run.journal.open(target.key, current);
 		await run.journal.save();
 		this.isCommitted = true;
@@ -186,11 +199,12 @@ export class Sequence {
 		for (const { target, obsolete } of partitions.reverse()) {
 			await removeContainers(target, obsolete, run);
 			if (obsolete.length > 0) run.output.line(`  drained and removed ${listNames(obsolete)}${target.where}`);
-			run.journal.settle(target.key);
+			run.journal.markDone(target.key);
 		}
 		for (const each of this.#plan.orphans) await removeOrphans(each, run);
 	}
 
+	/** Fails if the traffic has become worse, or if a new container has failed. */
 	async #checkAll(): Promise<void> {
 		const failure = await this.#run.routes.checkTraffic(this.#run);
 		if (failure !== undefined) await this.#blame(failure);
@@ -202,7 +216,10 @@ export class Sequence {
 		this.#run.signal.throwIfAborted();
 	}
 
-	/** Fails with the log of the service that was replaced last. */
+	/**
+	 * Fails because of a route. The error includes the log of the service that was replaced last, which is the likely
+	 * cause.
+	 */
 	async #blame(text: string): Promise<void> {
 		const culprit = this.begun.findLast(({ target }) => isReplacement(target.action)) ?? this.begun.at(-1);
 		if (culprit === undefined) throw new BadVersion("", text, []);

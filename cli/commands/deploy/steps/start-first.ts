@@ -8,20 +8,25 @@ import { Rollout } from "./rollout.ts";
 import type { Run } from "./run-context.ts";
 import { watch } from "./watch.ts";
 
-/** Adds containers in standby next to the obsolete ones. Those keep running, so a rollback only switches back. */
+/**
+ * Starts the new containers next to the old ones, in standby, where the balancers probe them but send them no requests.
+ * Once they are ready, all balancers switch over. The old containers keep running, so a rollback only has to switch
+ * back.
+ */
 export class StartFirst extends Rollout {
 	#started: readonly Container[] = [];
 
 	/**
-	 * Keeps visitors away from a service's new containers on all hosts, and waits until every balancer has confirmed
-	 * that.
+	 * Ensures that a service's new containers will start in standby on all hosts, and waits until every balancer has
+	 * confirmed that.
 	 */
 	static async prepare(rollouts: readonly StartFirst[], run: Run): Promise<void> {
 		const routed = rollouts.filter(({ target }) => target.hasRoute);
 		const [first] = routed;
 		if (first === undefined) return;
 
-		// The version that an interrupted run has switched to keeps serving.
+		// Name the containers that serve, which puts all others in standby. If an interrupted run has already switched to a
+		// version, that version keeps serving.
 		for (const rollout of routed) {
 			const { key, containers, previous } = rollout.target;
 			const recorded = run.journal.switches.get(key)?.Serving ?? [];
@@ -38,6 +43,7 @@ export class StartFirst extends Rollout {
 
 		for await (const elapsedMs of polls(run)) {
 			const report = await first.target.host.agent.traffic(services);
+			// A balancer reports the role `none` until it has seen the journal's new entry.
 			const unaware = listReadings(report).filter(
 				({ Node, ID, Role }) =>
 					Role === "none" && members.some(({ host, instance }) => host.node === Node && instance.id === ID),
@@ -65,7 +71,9 @@ export class StartFirst extends Rollout {
 		await watch(rollouts, run);
 	}
 
-	/** Starts a single container first, so that a bad version costs little, and then starts the others. */
+	/**
+	 * Starts a single container first, so that a bad version is detected early, and then starts the others in batches.
+	 */
 	async apply(): Promise<void> {
 		const { target, run, monitor } = this;
 		const { service } = target;
@@ -90,14 +98,15 @@ export class StartFirst extends Rollout {
 	}
 
 	/**
-	 * Runs at least `count` containers of the new version. An interrupted run may have left more, possibly in
-	 * maintenance.
+	 * Ensures that at least `count` containers of the new version are running, and returns them. An interrupted run may
+	 * have left more than that, possibly in maintenance.
 	 */
 	async #scaleTo(count: number): Promise<readonly Container[]> {
 		const { name } = this.target.service;
 		const before = await this.partition();
 		await setMaintenance(this.target, before.current, "off");
 
+		// Compose's scale includes the service's old containers, but not those from before a rename.
 		const obsolete = before.obsolete.filter((container) => serviceName(container) === name);
 		await this.composeUp(
 			"--no-recreate",
@@ -111,10 +120,12 @@ export class StartFirst extends Rollout {
 		if (this.target.previous.some(isRunning)) this.#serve(this.target.previous);
 	}
 
+	/** Records in the journal that only these containers of the service may receive requests. */
 	#serve(containers: readonly Container[]): void {
 		const { key, service, hasRoute, containers: before } = this.target;
 		if (!hasRoute) return;
 
+		// `PROJECT-SERVICE` is the prefix of the names that Compose will give the new containers.
 		const Names = [`${this.run.project}-${service.name}`, ...before.map(({ Name }) => Name)];
 		this.run.journal.switches.set(key, { Names, Serving: containers.map(({ Name }) => Name) });
 	}
@@ -125,6 +136,7 @@ export class StartFirst extends Rollout {
 		const previous = containers.filter((container) => isAmong(target.previous, container));
 		const added = containers.filter((container) => !previous.includes(container));
 
+		// Keep the new containers if the service existed before, but has no working version to return to.
 		const hadRun = (container: Container) =>
 			isRunning(container) || isAmong(target.previous.filter(isRunning), container);
 		if (target.containers.length > 0 && !previous.some(hadRun) && added.length > 0) {

@@ -5,7 +5,7 @@ import { Rollout } from "./rollout.ts";
 import type { Run } from "./run-context.ts";
 import type { Target } from "./target.ts";
 
-/** Returns whether the deployment only restarts existing containers, without changing them. */
+/** Returns whether the deployment only starts existing containers again, without changing or adding any. */
 function isUnchanged({ containers, service, isResumed }: Target): boolean {
 	return containers.length >= service.replicas && !isResumed;
 }
@@ -13,7 +13,8 @@ function isUnchanged({ containers, service, isResumed }: Target): boolean {
 /** Creates, starts or scales a service without replacing a container. Its containers may restart during startup. */
 export class Start extends Rollout {
 	constructor(target: Target, run: Run) {
-		// Waiting for an unchanged side service that keeps crashing would delay every deployment.
+		// Give the containers time to recover from crashes, except for an unchanged service without a route. If such a
+		// service keeps crashing, waiting for it would delay every deployment.
 		super(target, run, target.hasRoute || !isUnchanged(target));
 	}
 
@@ -36,8 +37,11 @@ export class Start extends Rollout {
 		this.markReplaced();
 	}
 
-	/** Waits until the containers are serving. An interrupted run may have left them in standby. */
-	async settle(): Promise<void> {
+	/**
+	 * Waits until the containers are serving. Also takes them out of standby, where an interrupted run may have left
+	 * them.
+	 */
+	async awaitServing(): Promise<void> {
 		const { monitor, run, target } = this;
 		await this.verify(monitor.await("ready"));
 
@@ -49,7 +53,7 @@ export class Start extends Rollout {
 	protected override tolerates(failure: BadVersion): boolean {
 		if (!isUnchanged(this.target)) return super.tolerates(failure);
 
-		// Rolling back the other services would not help this one.
+		// This deployment has not changed the service, so rolling back the others would not fix it.
 		if (this.target.hasRoute) this.ignoredFailure ??= failure;
 		this.run.output.warn(`${failure.message}, but this deployment has not changed it`);
 		return true;
@@ -61,8 +65,7 @@ export class Start extends Rollout {
 		const previous = containers.filter((container) => isAmong(target.previous, container));
 		const added = containers.filter((container) => !previous.includes(container));
 
-		// After a project's first start, the containers are kept, as they would be with Compose, so that their logs can be
-		// read.
+		// If the project's very first start fails, keep the containers, as Compose would, so that their logs can be read.
 		const isFirstStart = !target.neighbours.some(isRunning) && run.routes.baseline.members.all.length === 0;
 		if (isFirstStart || (target.isResumed && added.length === 0)) return "it has no other version";
 

@@ -21,11 +21,13 @@ import { watch } from "./watch.ts";
 const defaultStopSeconds = 10;
 
 /**
- * Holds new requests while Compose recreates the containers, and releases them once the new containers have passed
- * their probes. A rollback recreates the previous containers.
+ * Updates a service whose two versions must not run at the same time. The balancers hold new requests while Compose
+ * recreates the containers, and release them once the new containers have passed their probes. A rollback recreates the
+ * previous containers from copies of their configuration.
  */
 export class StopFirst extends Rollout {
 	readonly #saved: SavedContainer[] = [];
+	/** Whether the previous version listens on a port, and whether its dependents need it to serve their requests. */
 	#usage = { listens: false, isNeeded: false };
 
 	async apply(): Promise<void> {
@@ -42,9 +44,10 @@ export class StopFirst extends Rollout {
 
 		this.markReplaced();
 		await dependents.refresh(run);
-		if (target.dependents.length > 0) await this.verify(this.requireRoutes(dependents.has, run));
+		if (target.dependents.length > 0) await this.verify(this.requireRoutes(dependents.ownsFinding, run));
 
-		// Held requests that timed out are the cost of stopping first, and must not count against the new version.
+		// Start counting only after the release. Held requests that timed out are the cost of stopping first, and must not
+		// count against the new version.
 		await this.#release(monitor, run);
 		await this.verify(monitor.await("serving"));
 		await run.routes.startCounting(run);
@@ -54,7 +57,8 @@ export class StopFirst extends Rollout {
 	async #recreate(): Promise<void> {
 		const { target, run } = this;
 
-		// Only Compose can run these hooks, and copy these files into a successor.
+		// Only Compose can copy configs and secrets into a new container, and run its hooks. If any are needed, a rescue
+		// must not start that container.
 		const { configs, secrets, pre_start, post_start } = target.service.definition;
 		const needsCompose = (configs ?? secrets ?? pre_start ?? post_start) !== undefined;
 		const mayStartReplaced = target.containers.some(isRunning);
@@ -65,7 +69,7 @@ export class StopFirst extends Rollout {
 			throw deployError(`the balancer on ${unconfirmed.join(", ")} has not confirmed the drain`);
 		run.output.line(`  stopping ${listNames(target.containers)}${target.where}`);
 
-		// Compose does not know about the containers from before a rename.
+		// Compose does not know about the containers from before a rename, so we remove those ourselves.
 		const renamed = target.containers.filter((container) => serviceName(container) !== target.service.name);
 		const own = target.containers.filter((container) => !renamed.includes(container));
 		await Promise.all(own.map((container) => runHooks("pre_stop", target, container, run)));
@@ -75,24 +79,29 @@ export class StopFirst extends Rollout {
 		await this.composeUp("--force-recreate");
 		await target.host.endGuard();
 
-		// A successor has the same name, and can inherit the maintenance.
+		// A new container has the same name, and thus the same instance ID, as the old one, so it may have inherited the
+		// maintenance.
 		const containers = await this.containers();
 		await setMaintenance(target, containers, "off");
 		this.follow(containers, startMs);
 	}
 
-	/** Returns the names of the current containers and of their successors. */
+	/**
+	 * Returns the names that select the current containers and their replacements. `PROJECT-SERVICE` is the prefix of the
+	 * names that Compose will assign.
+	 */
 	#names({ project }: Run): readonly string[] {
 		const { service, containers } = this.target;
 		return [service.definition.container_name ?? `${project}-${service.name}`, ...containers.map(({ Name }) => Name)];
 	}
 
+	/** Makes the balancers hold new requests to the service, and to the dependents that need it. */
 	async #hold(run: Run): Promise<void> {
 		const { target, monitor } = this;
 		const { journal } = run;
 		run.routes.stopCounting();
 
-		// A successor must pass its own health command.
+		// A new container reuses the old one's name, so clear the record that this name has passed its health command.
 		for (const name of recordNames(target, [...target.containers, ...monitor.containers])) journal.healthy.delete(name);
 		if (target.hasRoute)
 			journal.held.set(
@@ -100,7 +109,8 @@ export class StopFirst extends Rollout {
 				this.#names(run).map((name) => `${name}@${target.host.node}`),
 			);
 
-		// Tell the balancers that the route is moving to another service, which they would otherwise keep waiting.
+		// After a rename, notify the balancers that the route is moving to another service. They would otherwise keep the
+		// route for the old service, and make the new one wait.
 		const isRenamed = target.containers.some((container) => serviceName(container) !== target.service.name);
 		if (isRenamed) journal.switches.set(target.key, { Names: this.#names(run), Serving: [] });
 		await journal.save();
@@ -108,6 +118,7 @@ export class StopFirst extends Rollout {
 		if (this.#usage.isNeeded) await this.dependents.hold(run);
 	}
 
+	/** Lets the held requests through. */
 	async #release(monitor: Monitor, run: Run): Promise<void> {
 		run.journal.held.delete(this);
 		run.journal.switches.delete(this.target.key);
@@ -130,7 +141,10 @@ export class StopFirst extends Rollout {
 		const containers = await this.containers();
 		const added = containers.filter((container) => !isAmong(target.containers, container));
 
-		if (added.length === 0 && containers.length === target.containers.length && containers.every(isRunning)) {
+		// If the failure came before any container was stopped, it is enough to undo the drain.
+		const isUntouched =
+			added.length === 0 && containers.length === target.containers.length && containers.every(isRunning);
+		if (isUntouched) {
 			await target.host.endGuard();
 			await this.#release(this.monitor, run);
 			await returnToRotation(target, containers, run);
@@ -138,6 +152,8 @@ export class StopFirst extends Rollout {
 		}
 
 		if (!target.previous.some(isRunning)) return "the previous version was not running";
+
+		// If no new container has ever started, it cannot have changed the data, so a rollback is always safe.
 		const hasRun = !added.every(isUnstarted);
 		const obstacle = hasRun ? rollbackObstacle(target) : undefined;
 		if (obstacle !== undefined) return obstacle;
@@ -151,7 +167,10 @@ export class StopFirst extends Rollout {
 		return undefined;
 	}
 
-	/** Recreates unchanged containers that shared the network of a container that a rollback has replaced. */
+	/**
+	 * Recreates this service's containers if they use the network of a container that a rollback has replaced, because
+	 * they have lost their network.
+	 */
 	async reattach(run: Run): Promise<void> {
 		const { target } = this;
 		const modes = (await target.host.containers()).map(({ Id }) => `container:${Id}`);
@@ -163,6 +182,7 @@ export class StopFirst extends Rollout {
 		await this.#restore(await this.containers(), run);
 	}
 
+	// Announces a recreation to the host, so that it can rescue the service if this command is interrupted.
 	#guard(
 		replaced: readonly Container[],
 		choices: Pick<Recreation, "mayStartReplaced" | "mayStartSuccessors">,
@@ -180,6 +200,7 @@ export class StopFirst extends Rollout {
 		for (const container of this.target.previous) this.#saved.push(await saveContainer(this.target, container));
 	}
 
+	/** Replaces the `present` containers with copies of the saved ones, and waits until the copies are serving. */
 	async #restore(present: readonly Container[], run: Run): Promise<void> {
 		const { target } = this;
 		const { engine } = target.host;

@@ -21,6 +21,7 @@ import { isOnlyProxy } from "./processes.ts";
 import type { Plan } from "./sequence.ts";
 import type { Target } from "./target.ts";
 
+/** How long Compose may need, after a container has stopped, to remove it and rename its replacement. */
 const renameMs = 5_000;
 
 /**
@@ -32,7 +33,8 @@ export async function planProject(session: Session, projectOn: (host: Host) => P
 	const surveys = await onAllHosts(hosts, (host) => surveyHost(projectOn(host), host, session));
 	const all = surveys.flatMap(({ targets }) => targets);
 
-	// A host that gets the service for the first time must not serve the new version before the others do.
+	// If a service is updated start-first on some hosts, use start-first also where it is new. Otherwise, that host would
+	// serve the new version before the others switch to it.
 	const targets = project.services.flatMap(({ name }) => {
 		const own = all.filter(({ service }) => service.name === name);
 		const overlaps = own.some(({ action }) => action === "start-first");
@@ -44,6 +46,7 @@ export async function planProject(session: Session, projectOn: (host: Host) => P
 	return { hosts, targets, orphans: surveys.flatMap(({ orphans }) => orphans ?? []) };
 }
 
+/** Reads the state of one host, and plans its updates. */
 async function surveyHost(
 	project: Project,
 	host: Host,
@@ -61,7 +64,8 @@ async function surveyHost(
 
 	const [outdated, orphans, instances] = await Promise.all([
 		findOutdated(project, host, containers, session),
-		// A rollback covers only part of the Compose file, and never removes a service.
+		// A rollback passes a copy of the project with only some services. It never removes a service, so it has no
+		// orphans.
 		project === session.project ? findOrphans(project, host, containers, session) : [],
 		host.agent.instances(),
 	]);
@@ -93,15 +97,16 @@ async function surveyHost(
 		isImageUnknown: choices.isDryRun && update.action === "none" && mayFetch(update.service, session),
 	}));
 
+	// Orphans that no service takes over are removed with -remove-orphans, and otherwise cause a warning.
 	const unclaimed = orphans.filter((orphan) => !updates.some((update) => isAmong(update.containers, orphan)));
 	if (unclaimed.length === 0) return { targets, orphans: undefined };
 	if (choices.removesOrphans) return { targets, orphans: { host, where, containers: unclaimed } };
 
-	const isPublic = instancesOf(unclaimed, instances).some(({ hasRoute }) => hasRoute);
-	const stateWithoutRoutes = unclaimed.some(isRunning) ? "they keep running" : "they stay";
-	const fate = isPublic ? "they keep running and serving their routes" : stateWithoutRoutes;
+	const isRouted = instancesOf(unclaimed, instances).some(({ hasRoute }) => hasRoute);
+	const unroutedOutcome = unclaimed.some(isRunning) ? "keep running" : "are kept";
+	const outcome = isRouted ? "keep running and serving their routes" : unroutedOutcome;
 	output.warn(
-		`the Compose file has no service for ${listNames(unclaimed)}${where}; ${fate} until you deploy with -remove-orphans`,
+		`the Compose file has no service for ${listNames(unclaimed)}${where}; such containers ${outcome} until you deploy with -remove-orphans`,
 	);
 	return { targets, orphans: undefined };
 }
@@ -173,9 +178,10 @@ function mayFetch({ image, definition }: Service, { project, choices }: Session)
 }
 
 /**
- * Completes an interrupted recreation. Compose creates the successor as `ID_NAME`, removes the old container, and
- * renames the successor. Compose may still be doing this for a run that was killed, so we first wait for as long as
- * that can take.
+ * Cleans up after an interrupted recreation. Compose creates the new container as `ID_NAME`, removes the old one, and
+ * renames the new one. If both are left, we remove the new one; if only the new one is left, we rename it.
+ *
+ * The Compose process of a killed run may still be doing these steps, so we first wait for as long as they can take.
  */
 export async function settleRecreations(project: Project, host: Host, context: Context): Promise<void> {
 	for await (const elapsedMs of polls(context)) {

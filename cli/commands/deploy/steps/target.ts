@@ -5,11 +5,11 @@ import type { Update } from "../plan/plan.ts";
 /** A host, and how to refer to it in messages. */
 export interface Place {
 	readonly host: Host;
-	/** ` on NODE`, or empty if there is only one host. */
+	/** The suffix for a name in a message: ` on NODE`, or empty if there is only one host. */
 	readonly where: string;
 }
 
-/** An update with the host that it applies to. */
+/** The planned update of one service, together with the host that it applies to. */
 export interface Target extends Update, Place {
 	/** The project's containers on the host before the deployment. */
 	readonly neighbours: readonly Container[];

@@ -4,14 +4,14 @@ import { hasCompleted, listNames } from "../plan/container.ts";
 import type { Rollout } from "./rollout.ts";
 import type { Run } from "./run-context.ts";
 
-/** A bad version usually shows right after the switch, so the traffic is read more often at first. */
+/** A bad version usually fails right after the switch, so the traffic is read more often at first. */
 const earlyPhase = { forMs: 3_000, pollMs: 30 };
 const pollMs = 150;
 const containerCheckMs = 500;
 
 /**
- * Watches the project's routes and the new containers until each container has served for its `monitor` time. A failing
- * route is blamed on the last rollout.
+ * Watches the project's routes and the new containers until each container has served for its `monitor` time. Throws
+ * `BadVersion` if one of them fails. The failure of a route is attributed to the last rollout.
  */
 export async function watch(rollouts: readonly Rollout[], run: Run): Promise<void> {
 	const { clock, output, routes } = run;
@@ -27,18 +27,21 @@ export async function watch(rollouts: readonly Rollout[], run: Run): Promise<voi
 
 	output.waiting(`watching ${listNames(rollouts.flatMap(({ monitor }) => monitor.containers))}`);
 
-	let [trafficMs, checkedMs] = [Number.NEGATIVE_INFINITY, Number.NEGATIVE_INFINITY];
+	let trafficMs = Number.NEGATIVE_INFINITY;
+	let checkedMs = Number.NEGATIVE_INFINITY;
 	for await (const elapsedMs of polls(run, earlyPhase.pollMs)) {
 		if (elapsedMs > earlyPhase.forMs && elapsedMs - trafficMs < pollMs) continue;
 		trafficMs = elapsedMs;
 		await fail(await routes.checkTraffic(run));
 
+		// Check the containers less often than the traffic, but also as soon as the `monitor` time has passed.
 		const isDue = elapsedMs >= monitorMs && checkedMs < monitorMs;
 		if (elapsedMs - checkedMs < containerCheckMs && !isDue) continue;
 		checkedMs = elapsedMs;
 		await run.checkContainers();
 
-		// Requests that failed before a container restarted during its first start say nothing about the version.
+		// A container may restart during its first startup. The requests that failed in the meantime do not show that the
+		// version is bad, so start a new count.
 		if (followed().some(({ monitor }) => monitor.isStarting)) await routes.startCounting(run);
 
 		const hasServed = ({ monitor, target }: Rollout) => (monitor.servingMs ?? -1) >= target.service.monitorMs;
