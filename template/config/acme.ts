@@ -1,7 +1,7 @@
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { parseRouteHost } from "../../lib/routes/index.ts";
 
-/** Let's Encrypt's directories. */
+/** The URLs of Let's Encrypt's ACME directories. */
 export const acmeDirectories = {
 	production: "https://acme-v02.api.letsencrypt.org/directory",
 	staging: "https://acme-staging-v02.api.letsencrypt.org/directory",
@@ -12,6 +12,7 @@ const wildcardsMax = 100;
 const waitSecondsMax = 3_600;
 
 type TextKey = `acme-${"email" | "directory" | "ca-file" | "dns-command" | "profile"}` | "dns-provider";
+/** The ACME and DNS settings of a `routes` block as the user wrote them, before validation. */
 export type AcmeLayer = { readonly [Key in TextKey]?: string | undefined } & {
 	readonly "acme-wildcards"?: readonly string[] | undefined;
 	readonly "dns-records"?: readonly string[] | undefined;
@@ -23,23 +24,30 @@ export type AcmeLayer = { readonly [Key in TextKey]?: string | undefined } & {
  * `CONFIG_VALUE_INVALID`.
  */
 export function acmeConfig(layer: AcmeLayer, httpPort: number) {
-	const { "acme-email": email, "acme-directory": given, "acme-ca-file": caFile, "acme-profile": profile } = layer;
+	const {
+		"acme-email": email,
+		"acme-directory": directorySetting,
+		"acme-ca-file": caFile,
+		"acme-profile": profile,
+	} = layer;
 	const dns = dnsChallengeConfig(layer);
 
 	if (email === undefined) {
-		const isForRecords = (layer["dns-records"] ?? []).length > 0 && layer["acme-wildcards"] === undefined;
-		const provider = isForRecords ? undefined : dns.dnsProvider;
-		const hasAcmeSettings = (given ?? caFile ?? profile ?? dns.dnsCommand ?? provider) !== undefined;
+		// Other ACME settings without an email address are a mistake. The DNS provider is not an ACME setting if it is only
+		// needed for the DNS records.
+		const isProviderOnlyForRecords = (layer["dns-records"] ?? []).length > 0 && layer["acme-wildcards"] === undefined;
+		const provider = isProviderOnlyForRecords ? undefined : dns.dnsProvider;
+		const hasAcmeSettings = [directorySetting, caFile, profile, dns.dnsCommand, provider].some(
+			(value) => value !== undefined,
+		);
 		if (!hasAcmeSettings) return undefined;
 		throw invalidRoutesSetting("acme_email", "is missing, so no certificate would be ordered");
 	}
 	if (!/^[^\s@,<>]+@[^\s@,<>]+$/.test(email))
 		throw invalidRoutesSetting("acme_email", `"${email}" is not an email address`);
 
-	const directory =
-		given === undefined || given === "production" || given === "staging"
-			? acmeDirectories[given ?? "production"]
-			: given;
+	const nameOrUrl = directorySetting ?? "production";
+	const directory = nameOrUrl === "production" || nameOrUrl === "staging" ? acmeDirectories[nameOrUrl] : nameOrUrl;
 	if (!directory.startsWith("https://") || !URL.canParse(directory))
 		throw invalidRoutesSetting(
 			"acme_directory",
@@ -66,22 +74,24 @@ function dnsChallengeConfig(layer: AcmeLayer) {
 	return { dnsProvider, dnsCommand, wildcards, dnsWaitMs: seconds === undefined ? undefined : seconds * 1_000 };
 }
 
-export function parseDnsProvider({ "dns-provider": given }: AcmeLayer) {
-	const provider = dnsProviders.find((name) => name === given?.toLowerCase());
-	if (given !== undefined && provider === undefined)
-		throw invalidRoutesSetting("dns_provider", `"${given}" is not one of ${dnsProviders.join(", ")}`);
+export function parseDnsProvider({ "dns-provider": text }: AcmeLayer) {
+	const provider = dnsProviders.find((name) => name === text?.toLowerCase());
+	if (text !== undefined && provider === undefined)
+		throw invalidRoutesSetting("dns_provider", `"${text}" is not one of ${dnsProviders.join(", ")}`);
 	return provider;
 }
 
 /**
- * Returns the domains that get a wildcard certificate. Hosts that share a wildcard record also share a certificate,
- * because a challenge record for a single host would hide the wildcard record.
+ * Returns the domains that get a wildcard certificate: those in `acme-wildcards`, and those with a wildcard in
+ * `dns-records`. Hosts that share a wildcard record must also share a certificate, because the challenge record for a
+ * single host would stop the wildcard record from matching that host.
  */
-export function wildcardDomains({ "acme-wildcards": given = [], "dns-records": records = [] }: AcmeLayer): string[] {
+export function wildcardDomains({ "acme-wildcards": explicit = [], "dns-records": records = [] }: AcmeLayer): string[] {
 	const implied = records.filter((each) => each.startsWith("*.")).map((each) => parsePublicDomain(each, "dns_records"));
-	return [...new Set([...given.map((each) => parsePublicDomain(each, "acme_wildcards")), ...implied])];
+	return [...new Set([...explicit.map((each) => parsePublicDomain(each, "acme_wildcards")), ...implied])];
 }
 
+/** Parses a domain that can exist in public DNS, and removes a leading `*.`. `key` names the setting in the error. */
 export function parsePublicDomain(given: string, key: string): string {
 	let domain: string;
 	try {

@@ -9,11 +9,11 @@ export function usesSourcePlaceholder(command: Command): boolean {
 	return words.some((word) => word.search(sourcePlaceholder) >= 0);
 }
 
-/** Returns the command with `path` in place of `{{.Src}}`, quoted if a shell reads the command. */
+/** Returns the command with `path` in place of `{{.Src}}`. The path is quoted if the command is run by a shell. */
 export function withSource(command: Command, path: string): Command {
 	if ("argv" in command) return { argv: command.argv.map((word) => word.replace(sourcePlaceholder, () => path)) };
+
 	const needsNoQuotes = /^[\w@%+=:,./-]+$/.test(path);
-	return {
-		text: command.text.replace(sourcePlaceholder, () => (needsNoQuotes ? path : `'${path.replaceAll("'", `'\\''`)}'`)),
-	};
+	const quoted = needsNoQuotes ? path : `'${path.replaceAll("'", `'\\''`)}'`;
+	return { text: command.text.replace(sourcePlaceholder, () => quoted) };
 }

@@ -9,9 +9,9 @@ const addressesMax = 4;
  * `CONFIG_VALUE_INVALID`.
  */
 export function dnsRecordsConfig(layer: AcmeLayer & { readonly "public-address"?: readonly string[] | undefined }) {
-	const { "dns-records": given = [], "public-address": addresses = [] } = layer;
-	if (given.length === 0) return undefined;
-	if (given.length > domainsMax) throw invalidRoutesSetting("dns_records", `the limit is ${domainsMax} domains`);
+	const { "dns-records": domains = [], "public-address": addresses = [] } = layer;
+	if (domains.length === 0) return undefined;
+	if (domains.length > domainsMax) throw invalidRoutesSetting("dns_records", `the limit is ${domainsMax} domains`);
 	if (addresses.length > addressesMax)
 		throw invalidRoutesSetting("public_address", `the limit is ${addressesMax} addresses`);
 
@@ -24,15 +24,19 @@ export function dnsRecordsConfig(layer: AcmeLayer & { readonly "public-address"?
 
 	return {
 		provider,
-		domains: given.map((each) => parsePublicDomain(each, "dns_records")),
-		/** The domains whose hosts share one record. */
+		domains: domains.map((each) => parsePublicDomain(each, "dns_records")),
+		/** The domains whose hosts share one wildcard record. */
 		wildcards: wildcardDomains(layer),
-		/** Undefined if the balancer uses the addresses of its machine. */
+		/**
+		 * The addresses to publish. Undefined means that the machine's own addresses are detected, and `none` results in an
+		 * empty list.
+		 */
 		addresses: addresses.length === 0 ? undefined : addresses.filter((each) => each !== "none").map(parsePublicAddress),
 	} as const;
 }
 
 function parsePublicAddress(given: string): string {
+	// An IPv6 address with a zone, such as `%eth0`, is only valid on the local link.
 	const parsed = given.includes("%") ? undefined : parseIpAddress(given);
 	const address = parsed && formatIpAddress(parsed);
 	if (address === undefined || address === "0.0.0.0" || address === "::")

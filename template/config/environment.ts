@@ -7,6 +7,7 @@ type Variables = Readonly<Record<string, string | undefined>>;
 /** Returns the settings from environment variables. Flags and files override them (RUNNER.md "Configuration"). */
 export function environmentLayer(variables: Variables): ConfigLayer {
 	const first = (...names: readonly string[]) => names.map((name) => variables[name]).find((value) => value);
+	// Returns an object to spread, which is empty if the value is not set.
 	const setting = <Name extends string>(name: Name, value: string | undefined) =>
 		value === undefined ? {} : ({ [name]: value } as Record<Name, string>);
 
@@ -36,6 +37,7 @@ export function environmentLayer(variables: Variables): ConfigLayer {
 	};
 }
 
+/** Returns `{ [name]: value }`, or `{}` if the variable is not set or is not a valid boolean. */
 function booleanSetting<Name extends string>(
 	name: Name,
 	text: string | undefined,

@@ -34,7 +34,9 @@ describe("the mode of -exec", () => {
 	});
 
 	it("refuses unknown modes and settings without an effect", () => {
-		expect(() => modeOf("-exec=a", "-exec-mode=often")).toThrow('"often" is not auto, supervise or command');
+		expect(() => modeOf("-exec=a", "-exec-mode=often")).toThrow(
+			'invalid value "often"; expected auto, supervise or command',
+		);
 		expect(() => modeOf("-exec=a", "-exec-mode=command", "-exec-reload-signal=SIGHUP")).toThrow("reload_signal");
 		expect(() => loadConfigText('template { exec { mode = "command" } }', "c.hcl")).toThrow("mode");
 	});

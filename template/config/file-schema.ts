@@ -31,6 +31,10 @@ import { routesBlock } from "./routes.ts";
 import { block, type Rows, to, toFields, toLayer } from "./rows.ts";
 import { parseWait } from "./values.ts";
 
+// The schema of the configuration file. Each table maps the keys of a block to the fields of a layer, which holds the
+// settings from one source before the sources are merged. `to(name, type)` reads a value as `type`, and stores it in
+// the field `name`.
+
 const { bool, durationMs, int, text, textOr, texts } = field;
 
 type AuthLayer = NonNullable<ConsulLayer["auth"]>;
@@ -260,7 +264,7 @@ const misplacedKeys: Readonly<Record<string, string>> = {
 
 const onlyForPrograms = "it applies only to the program in the top-level exec block";
 
-/** Keys of consul-template that have no effect, with the reason. */
+/** Keys of consul-template that are accepted but have no effect, each with the explanation for its warning. */
 const ignored = new Map([
 	["once", "use the -once option"],
 	["consul.transport", tunesGoClient],

@@ -44,8 +44,9 @@ type Mode = Pick<
 >;
 
 /**
- * Validates the merged layers and fills in all defaults (RUNNER.md "Flags", "Configuration"). Errors:
- * `LOG_LEVEL_UNKNOWN`, `SIGNAL_UNKNOWN`, `WAIT_INVALID`, `ENGINE_UNKNOWN`, `CONFIG_UNSUPPORTED`.
+ * Validates the merged settings from files, flags and the environment, and fills in all defaults (RUNNER.md "Flags",
+ * "Configuration"). `mode.compat` selects consul-template's behavior and defaults. Errors: `LOG_LEVEL_UNKNOWN`,
+ * `SIGNAL_UNKNOWN`, `WAIT_INVALID`, `ENGINE_UNKNOWN`, `CONFIG_UNSUPPORTED`.
  */
 export function finalizeConfig(layer: ConfigLayer, mode: Mode): RuntimeConfig {
 	const logLevel = parseLogLevel(layer.logLevel ?? (mode.compat ? "WARN" : "INFO"));
@@ -61,7 +62,8 @@ export function finalizeConfig(layer: ConfigLayer, mode: Mode): RuntimeConfig {
 	const exec = mode.noCommands ? undefined : execConfig(layer.exec, mode);
 	const wait = mode.once ? undefined : waitConfig(layer.wait);
 
-	// A preview often uses the configuration of a running daemon, whose files, port and shared data it must not touch.
+	// A preview often uses the configuration of a running daemon, so it must not touch that daemon's log file, PID file,
+	// port or shared data.
 	const isPreview = (mode.dry || mode.parseOnly) && !mode.compat;
 	const logFile = isPreview ? undefined : logFileConfig(layer.logFile);
 	const dedup = mode.once || isPreview ? undefined : dedupConfig(layer.dedup);
@@ -82,13 +84,20 @@ export function finalizeConfig(layer: ConfigLayer, mode: Mode): RuntimeConfig {
 
 	const haproxy = haproxyConfigs(layer.haproxy ?? []);
 	const isOneOffPreview = isPreview && (mode.once || mode.parseOnly);
+	const httpAddress = isOneOffPreview ? undefined : layer.http;
+	const pidFile = isPreview ? undefined : layer.pidFile;
+
+	// Even with `-once`, the process keeps running for as long as the program that it has started.
+	const startsProgram = exec !== undefined && !mode.dry;
+	const keepsRunning = !mode.parseOnly && (!mode.once || startsProgram);
+
 	return Object.freeze({
 		consul: consulConfig(layer.consul ?? {}, mode),
 		secrets: {
 			vault: layer.vault ?? {},
 			autoAuth: layer.autoAuth,
 			once: mode.once,
-			lasts: !mode.parseOnly && (!mode.once || (exec !== undefined && !mode.dry)),
+			lasts: keepsRunning,
 			dry: mode.dry,
 			compat: mode.compat,
 		},
@@ -108,9 +117,7 @@ export function finalizeConfig(layer: ConfigLayer, mode: Mode): RuntimeConfig {
 		dry: mode.dry,
 		diff: mode.diff,
 		noCommands: mode.noCommands,
-		...(layer.http === undefined || layer.http === "" || isOneOffPreview
-			? {}
-			: { http: parseListenAddress(layer.http) }),
+		...(httpAddress ? { http: parseListenAddress(httpAddress) } : {}),
 		announce: parseAnnounce(layer.announce),
 		retriesCommands: layer.retriesCommands ?? true,
 		watchTemplates: layer.watchTemplates ?? false,
@@ -121,7 +128,7 @@ export function finalizeConfig(layer: ConfigLayer, mode: Mode): RuntimeConfig {
 		logLevel,
 		logFormat: parseLogFormat(layer.logFormat ?? "text", "log_format"),
 		logFile,
-		...(layer.pidFile === undefined || layer.pidFile === "" || isPreview ? {} : { pidFile: expandHome(layer.pidFile) }),
+		...(pidFile ? { pidFile: expandHome(pidFile) } : {}),
 		wait,
 		maxStaleMs: layer.maxStaleMs ?? 2_000,
 		blockQueryWaitMs: layer.blockQueryWaitMs ?? 60_000,
@@ -134,10 +141,10 @@ export function finalizeConfig(layer: ConfigLayer, mode: Mode): RuntimeConfig {
 
 function parseAnnounce(text = "state"): RuntimeConfig["announce"] {
 	if (text === "off" || text === "state" || text === "changes") return text;
-	throw new DiscoError("CONFIG_VALUE_INVALID", `announce: "${text}" is not off, state or changes`);
+	throw new DiscoError("CONFIG_VALUE_INVALID", `announce: invalid value "${text}"; expected off, state or changes`);
 }
 
-/** Reads `etcd=ADDRESS`; returns undefined if no source is set, which means the agent. */
+/** Parses `etcd=ADDRESS`. Returns undefined if no source is set, in which case the data comes from the agent. */
 function parseEtcdSource(source: string | undefined): string | undefined {
 	if (source === undefined) return undefined;
 	const address = /^etcd=(?<address>.+)$/s.exec(source)?.groups?.["address"];
@@ -156,15 +163,15 @@ function consulConfig(layer: ConsulLayer, mode: Mode): ConsulConfig {
 	}
 
 	const retry = retryConfig(layer.retry, mode);
-	const auth = layer.auth?.enabled === false ? undefined : layer.auth;
+	const { username, password } = (layer.auth?.enabled === false ? undefined : layer.auth) ?? {};
+	const auth = username === undefined || password === undefined ? username : `${username}:${password}`;
+
 	return {
 		address: layer.address ?? "127.0.0.1:8500",
 		...(layer.address === undefined ? {} : { isAddressGiven: true }),
 		...optional("token", layer.token),
 		...optional("tokenFile", layer.tokenFile),
-		...(auth?.username === undefined
-			? {}
-			: { auth: auth.password === undefined ? auth.username : `${auth.username}:${auth.password}` }),
+		...optional("auth", auth),
 		retry,
 		tls: tlsConfig(layer.ssl),
 	};
@@ -192,6 +199,7 @@ function nomadRetryLayer({ nomad }: ConfigLayer): RetryLayer {
 function tlsConfig(layer: SslLayer = {}): TlsConfig {
 	const { enabled, verify, ...rest } = layer;
 	return {
+		// Unless `enabled` is set, any other TLS setting turns TLS on.
 		enabled: enabled ?? (verify === true || Object.values(rest).some((value) => value !== "")),
 		verify: verify ?? true,
 		...optional("cert", rest.cert),
@@ -224,7 +232,8 @@ function execConfig(layer: ExecLayer | undefined, { once, compat }: Mode): ExecC
 	if (layer === undefined || command === undefined || layer.enabled === false) return undefined;
 
 	const reloadSignal = parseSignal(layer.reloadSignal ?? "", "exec.reload_signal");
-	const mode = resolveExecMode(layer.mode, command, !once && !compat && reloadSignal === undefined);
+	const mayGuessMode = !once && !compat && reloadSignal === undefined;
+	const mode = resolveExecMode(layer.mode, command, mayGuessMode);
 	if (mode === "command" && reloadSignal !== undefined) {
 		throw new DiscoError(
 			"CONFIG_UNSUPPORTED",
@@ -232,6 +241,8 @@ function execConfig(layer: ExecLayer | undefined, { once, compat }: Mode): ExecC
 		);
 	}
 
+	// These commands may start a daemon on purpose. The scope `descendants` leaves daemons running when the command is
+	// stopped, whereas `tree` stops them too.
 	const stopsDescendants = once || mode === "reload-word";
 	const defaultScope = stopsDescendants ? "descendants" : "tree";
 	return {
@@ -242,6 +253,7 @@ function execConfig(layer: ExecLayer | undefined, { once, compat }: Mode): ExecC
 		killSignal: parseSignal(layer.killSignal ?? "SIGINT", "exec.kill_signal"),
 		scope: compat ? "group" : defaultScope,
 		killTimeoutMs: layer.killTimeoutMs ?? 30_000,
+		// An explicitly empty signal means that the program notices changes by itself.
 		reloadSignal: layer.reloadSignal === undefined ? undefined : (reloadSignal ?? "none"),
 		splayMs: layer.splayMs ?? 0,
 	};
@@ -265,8 +277,9 @@ function dedupConfig(layer: DedupLayer | undefined): DedupConfig | undefined {
 function templateConfig(layer: TemplateLayer, top: ConfigLayer, mode: Mode): TemplateConfig {
 	const command = nonEmptyCommand(layer.exec?.enabled === false ? undefined : (layer.exec?.command ?? layer.command));
 	const wait = mode.once ? undefined : waitConfig(layer.wait);
-	// `-template-error-fatal` overrides the setting of every template. In consul-template errors are fatal by default
-	// (RUNNER.md).
+
+	// `-template-error-fatal` overrides the setting of every template. In compatibility mode, errors are fatal by
+	// default, as in consul-template (RUNNER.md).
 	const errorFatal = top.templateErrorFatal ?? layer.errorFatal ?? (mode.compat ? true : undefined);
 
 	if (layer.prune === true && layer.forEach === undefined) {
@@ -279,6 +292,7 @@ function templateConfig(layer: TemplateLayer, top: ConfigLayer, mode: Mode): Tem
 	const expand = (path: string) => (mode.compat ? path : expandHome(path));
 	return {
 		...optional("source", layer.source && expand(layer.source)),
+		// An empty `contents` next to a `source` counts as not set.
 		...optional("contents", layer.source && layer.contents === "" ? undefined : layer.contents),
 		destination: expand(layer.destination ?? ""),
 		engine: resolveEngine(layer),
@@ -302,7 +316,7 @@ function templateConfig(layer: TemplateLayer, top: ConfigLayer, mode: Mode): Tem
 		limits: limitsConfig(layer),
 		...optional("verify", nonEmptyCommand(layer.verify)),
 		verifyTimeoutMs: layer.verifyTimeoutMs ?? 30_000,
-		onFail: onFail(layer, "template"),
+		onFail: resolveOnFail(layer, "template"),
 		...optional("maxAgeMs", layer.maxAgeMs),
 		onStale: onStale(layer, layer.forEach === undefined ? undefined : "template with for_each"),
 		...optional("forEach", layer.forEach),
@@ -340,7 +354,7 @@ function limitsConfig(layer: TemplateLayer): LimitsConfig {
  * Returns what to do after a failure. By default, a file that fails `verify` is rolled back. Without `verify` the file
  * is kept, because a failing command alone does not prove that the file is wrong (RUNNER.md "Commands").
  */
-function onFail(layer: Pick<TemplateLayer, "onFail" | "verify">, path: string): OnFail {
+function resolveOnFail(layer: Pick<TemplateLayer, "onFail" | "verify">, path: string): OnFail {
 	const given = layer.onFail ?? (layer.verify === undefined ? "keep" : "rollback");
 	if (given === "keep" || given === "rollback") return given;
 	throw new DiscoError("CONFIG_VALUE_INVALID", `${path}.on_fail: unknown value "${given}"; use "keep" or "rollback"`);
@@ -380,7 +394,7 @@ function groupConfig(layer: GroupLayer, top: ConfigLayer, mode: Mode): GroupConf
 	});
 	if (templates.length === 0) throw new DiscoError("CONFIG_VALUE_INVALID", `group "${name}" has no template`);
 
-	// A group's actions have the same keys and defaults as those of a template.
+	// A group's actions have the same keys and defaults as those of a template, so the group is read as if it were one.
 	const { command, commandTimeoutMs, commandEnvironment, verify, verifyTimeoutMs, onFail, errorFatal, maxAgeMs, wait } =
 		templateConfig(withoutUndefined({ ...layer, templates: undefined, name: undefined }), top, mode);
 

@@ -191,7 +191,7 @@ test("a silent machine is left out and reported, and the requests that wait for 
 			Advice: expect.stringContaining(`ufw allow from ${m1.node.Address} to any port 8303 proto tcp`),
 		});
 		expect((await m1.balancer.report("http://shop.test", "shop")).Problems).toEqual([
-			"m2:shop@m2: the link to m2 does not work",
+			"m2:shop@m2: the mTLS link to m2 does not work",
 		]);
 		expect((await m1.balancer.status()).Balancer?.Ready).toBe(true);
 		// A published port in a private network is used instead of the mTLS link.

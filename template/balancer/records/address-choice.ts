@@ -7,19 +7,27 @@ const returnMs = 30_000;
 /** Limits the addresses per IP family, so that a DNS answer fits in one datagram. */
 const addressesMax = 16;
 
-/** The addresses that balancers report. Several balancers may share one. */
+/** The addresses that balancers offer for the DNS records. Several balancers may share an address. */
 export interface Offers {
+	/** The addresses of the balancers that are serving requests. */
 	readonly serving: readonly string[];
+	/** The addresses of the balancers that are about to stop, which leave DNS without the usual delay. */
 	readonly leaving: readonly string[];
 }
 
 /**
- * Decides which addresses belong in DNS. Every balancer tracks these times, so that a new lock holder does not have to
- * wait again.
+ * Decides which addresses belong in DNS. Removals and returns are delayed, so that a restart or a flapping balancer
+ * does not keep changing the records.
+ *
+ * Only the balancer that holds the lock writes records, but every balancer runs this class. A new lock holder therefore
+ * already knows how long each address has been up or down.
  */
 export class AddressChoice {
+	/** For each address: whether a balancer is serving on it, and since when that has been so. */
 	#states = new Map<string, { readonly serves: boolean; readonly sinceMs: number }>();
 
+	// Returns the addresses that the records should have now. `Addresses` is the previous choice, and `Known` lists all
+	// addresses that were ever chosen.
 	next(
 		{ serving, leaving }: Offers,
 		{ Addresses, Known }: Pick<RecordLedger, "Addresses" | "Known">,
@@ -32,7 +40,10 @@ export class AddressChoice {
 			}),
 		);
 
+		// If no balancer is serving, there is nothing better to point the records at.
 		if (serving.length === 0) return Addresses;
+
+		// If none of the current addresses works, a returning address is added without its delay.
 		const isUrgent = !Addresses.some((address) => serving.includes(address));
 		const chosen = [...this.#states]
 			.filter(([address, { serves, sinceMs }]) => {
@@ -43,9 +54,11 @@ export class AddressChoice {
 			})
 			.map(([address]) => address);
 
-		// IPv6 visitors can fall back to IPv4, but not the other way around, so the last A record stays.
+		// IPv6 visitors can fall back to IPv4, but not the other way around. So if no IPv4 address was chosen, the previous
+		// ones are kept.
 		const ipv4 = (chosen.some(isIpv4) ? chosen : Addresses).filter(isIpv4);
-		return [ipv4, chosen.filter((each) => !isIpv4(each))].flatMap((family) => family.slice(0, addressesMax).sort());
+		const ipv6 = chosen.filter((each) => !isIpv4(each));
+		return [ipv4, ipv6].flatMap((family) => family.slice(0, addressesMax).sort());
 	}
 }
 

@@ -13,20 +13,27 @@ const sessionRequest = {
 	Behavior: "delete",
 } as const;
 const renewMs = 3_000;
+/** How long a blocking query waits for a change. */
 const waitMs = 1_000;
 const timeoutMs = 5_000;
 const closeMs = 1_000;
 
+/** The content of the shared KV keys at one moment. */
 export interface CoordinatorView {
+	/** The addresses of all balancers. */
 	readonly offers: Offers;
+	/** The state that each lock holder passes on to the next one, such as the hosts for which records were created. */
 	readonly ledger: RecordLedger;
+	/** The hosts whose existing records may be replaced, because the user has run `disco routes adopt`. */
 	readonly adoptions: readonly string[];
+	/** Who holds the lock: no balancer (`free`), this one (`ours`), or another one (`taken`). */
 	readonly lock: "free" | "ours" | "taken";
 }
 
 /**
- * Coordinates the balancers through shared KV keys. A single session holds both this balancer's addresses and the lock,
- * so that both are released when its machine fails.
+ * Coordinates the balancers through shared KV keys: each one publishes its addresses, and the one that holds the lock
+ * writes the DNS records. A single session holds both this balancer's address key and the lock, so that both are
+ * released when its machine fails.
  */
 export class RecordCoordinator {
 	readonly #client: Client;
@@ -35,6 +42,7 @@ export class RecordCoordinator {
 	#session = "";
 	#renewedMs = 0;
 	#index = 0;
+	/** The current value of this balancer's address key, so that an unchanged value is not written again. */
 	#offered: string | undefined;
 
 	constructor(client: Client, clock: Clock, ended: AbortSignal) {
@@ -47,8 +55,12 @@ export class RecordCoordinator {
 	async offer(offers: Offers): Promise<void> {
 		const { session, kv } = this.#client;
 		const nowMs = this.#clock.monotonicMs();
-		if (this.#session === "" || nowMs - this.#renewedMs >= renewMs) {
-			if (this.#session === "" || (await session.renew(this.#session, this.#callOptions)) === undefined) {
+
+		const isRenewalDue = this.#session === "" || nowMs - this.#renewedMs >= renewMs;
+		if (isRenewalDue) {
+			const needsNewSession =
+				this.#session === "" || (await session.renew(this.#session, this.#callOptions)) === undefined;
+			if (needsNewSession) {
 				this.#session = await session.create(sessionRequest, this.#callOptions);
 				this.#offered = undefined;
 			}
@@ -60,7 +72,7 @@ export class RecordCoordinator {
 			await kv.put(recordKeys.balancers + this.#session, text, { ...this.#callOptions, acquire: this.#session });
 	}
 
-	/** Returns the keys after their next change, or after a second. */
+	/** Waits up to a second for the shared keys to change, and returns their content. */
 	async read(): Promise<CoordinatorView> {
 		const { value: pairs, index } = await this.#client.kv.list(recordKeys.prefix, {
 			...this.#callOptions,
@@ -87,6 +99,7 @@ export class RecordCoordinator {
 		};
 	}
 
+	/** Tries to acquire the lock. The next `read` shows whether that has succeeded. */
 	async lock(): Promise<void> {
 		await this.#client.kv.put(recordKeys.lock, "", { ...this.#callOptions, acquire: this.#session });
 	}
@@ -101,7 +114,10 @@ export class RecordCoordinator {
 		if (value?.Session !== this.#session) throw lockLost();
 	}
 
-	/** Updates the ledger, and returns the new one. Throws like `confirm`. */
+	/**
+	 * Merges the fields that `change` returns into the ledger, and returns the new ledger. Throws if this balancer has
+	 * lost the lock.
+	 */
 	async updateLedger(change: (ledger: RecordLedger) => Partial<RecordLedger>): Promise<RecordLedger> {
 		const { kv } = this.#client;
 		const { value: pair } = await kv.get(recordKeys.ledger, { ...this.#callOptions, consistency: "consistent" });
@@ -112,14 +128,15 @@ export class RecordCoordinator {
 		const ledger = { ...previous, ...change(previous) };
 		const text = JSON.stringify(ledger);
 
-		if (
-			text === stored ||
-			(await kv.put(recordKeys.ledger, text, { ...this.#callOptions, cas: pair?.ModifyIndex ?? 0 }))
-		)
-			return ledger;
-		throw lockLost();
+		if (text === stored) return ledger;
+
+		// Only the lock holder writes the ledger, so a failed check-and-set means that another balancer has taken over.
+		const isWritten = await kv.put(recordKeys.ledger, text, { ...this.#callOptions, cas: pair?.ModifyIndex ?? 0 });
+		if (!isWritten) throw lockLost();
+		return ledger;
 	}
 
+	/** Deletes a host's adoption key, because an adoption allows its records to be replaced only once. */
 	async endAdoption(name: string): Promise<void> {
 		await this.#client.kv.delete(recordKeys.adopt + name, this.#callOptions);
 	}

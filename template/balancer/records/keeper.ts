@@ -15,17 +15,23 @@ import { type Goal, RecordWriter, type WriterDependencies } from "./writer.ts";
 
 const stepMs = 100;
 const retryMs = 1_000;
-/** Docker allows 10 s for a stop, and HAProxy and the agent need part of that time. */
+/**
+ * How long a planned stop waits for this machine to be removed from DNS. Docker allows 10 s for a stop, and HAProxy and
+ * the agent need part of that time.
+ */
 const leaveMsMax = 4_000;
 /** Listing a larger zone takes more requests, so the pause between rounds grows with the number of hosts. */
 const pauseMsPerHost = 5;
 /**
- * If the provider keeps failing for this long, the holder releases the lock to the others, because the cause may be
- * local.
+ * If requests to the DNS provider keep failing for this long, the holder releases the lock. The cause may be local to
+ * its machine, in which case another balancer will succeed.
  */
 const yieldMs = 20_000;
+/**
+ * After releasing the lock, a balancer waits this long before it tries to acquire it again, so that another one can.
+ */
 const abstainMs = 2_000;
-/** How long the agent may fail, as it does during an election, before that is reported as a problem. */
+/** How long requests to the agent may fail, as they do during an election, before that is reported as a problem. */
 const graceMs = 10_000;
 const problemsMax = 10;
 
@@ -33,15 +39,19 @@ type Settings = NonNullable<RoutesConfig["dnsRecords"]>;
 
 export interface KeeperDependencies extends Pick<WriterDependencies, "clock" | "random" | "log" | "signal"> {
 	readonly client: Client;
+	/** The addresses on which the balancer listens. */
 	readonly bind: readonly string[];
 	readonly isServing: () => boolean;
-	/** Returns undefined while the routes do not come from the catalog. */
+	/**
+	 * Returns the route table, or undefined while it is not based on the live catalog, such as when saved routes are
+	 * served.
+	 */
 	readonly table: () => RouteTable | undefined;
 }
 
 /**
- * Offers this balancer's addresses for DNS, and maintains the DNS records of all routes while it holds the lock
- * (docs/recipes/dns-records.md).
+ * Publishes this balancer's addresses to the other balancers. While it holds the cluster-wide lock, it also maintains
+ * the DNS records of all routes (docs/recipes/dns-records.md).
  */
 export class RecordKeeper {
 	readonly #settings: Settings;
@@ -55,8 +65,10 @@ export class RecordKeeper {
 	#view: CoordinatorView | undefined;
 	#isLeaving = false;
 	#isWriting = false;
+	/** The time since which this balancer has held the lock and failed to update records. */
 	#failingSinceMs: number | undefined;
 	#abstainsUntilMs = 0;
+	/** The current error of the coordination step (`read`), and of the update of the records (`write`). */
 	readonly #errors = new Map<"read" | "write", { readonly text: string; readonly sinceMs: number }>();
 	#problems: readonly ToolProblem[] = [];
 
@@ -82,8 +94,8 @@ export class RecordKeeper {
 	}
 
 	/**
-	 * Resolves after the signal has been aborted. The addresses then stay in DNS for 15 s, so that a successor can offer
-	 * them again.
+	 * Runs until the signal is aborted. This machine's addresses then stay in DNS for 15 s, so a restarted balancer can
+	 * offer them again without any record being changed.
 	 */
 	async run(): Promise<void> {
 		const { clock, log, signal } = this.#deps;
@@ -116,13 +128,22 @@ export class RecordKeeper {
 		}
 	}
 
+	/**
+	 * Returns whether DNS still lists this machine, and another machine is serving. Without another machine, the
+	 * addresses are never removed, so there is nothing to wait for.
+	 */
 	#canLeave(): boolean {
 		if (this.#view === undefined) return false;
+
 		const { offers, ledger } = this.#view;
 		const isOwn = (address: string) => this.#ownAddresses.includes(address);
 		return ledger.Written.some(isOwn) && !offers.serving.every(isOwn);
 	}
 
+	/**
+	 * Publishes this balancer's addresses and reads the shared keys. Then acquires or releases the lock, or starts to
+	 * update the records.
+	 */
 	async #step(): Promise<void> {
 		const { clock, bind, isServing } = this.#deps;
 		const own = this.#settings.addresses ?? ownAddresses(bind);
@@ -131,7 +152,8 @@ export class RecordKeeper {
 			this.#isLeaving ? { serving: [], leaving: own } : { serving: isServing() ? own : [], leaving: [] },
 		);
 
-		// A view that was read during a round of writes may be older than that round's ledger.
+		// If a write is in progress when the read begins, the view may contain the ledger from before that write. Such a
+		// view is not acted on.
 		const wasWriting = this.#isWriting;
 		const view = await this.#coordinator.read();
 		this.#view = view;
@@ -141,15 +163,16 @@ export class RecordKeeper {
 		if (wasWriting) return;
 
 		const table = this.#deps.table();
-		this.#failingSinceMs =
-			view.lock === "ours" && this.#writer?.hasFailures ? (this.#failingSinceMs ?? nowMs) : undefined;
+		const isFailing = view.lock === "ours" && this.#writer?.hasFailures;
+		this.#failingSinceMs = isFailing ? (this.#failingSinceMs ?? nowMs) : undefined;
+		const hasFailedTooLong = nowMs - (this.#failingSinceMs ?? nowMs) > yieldMs;
 
 		if (view.lock === "taken") {
 			this.#writer = undefined;
 			this.#errors.delete("write");
 		} else if (view.lock === "free") {
 			if (table !== undefined && nowMs >= this.#abstainsUntilMs) await this.#coordinator.lock();
-		} else if (table === undefined || nowMs - (this.#failingSinceMs ?? nowMs) > yieldMs) {
+		} else if (table === undefined || hasFailedTooLong) {
 			this.#abstainsUntilMs = nowMs + abstainMs;
 			await this.#coordinator.unlock();
 		} else {
@@ -163,8 +186,8 @@ export class RecordKeeper {
 		this.#isWriting = true;
 		await this.#attempt("write", async () => {
 			this.#writer ??= this.#newWriter();
-			if (await this.#writer.update(goal, ledger))
-				await pause(retryMs + ledger.Names.length * pauseMsPerHost, clock, signal);
+			const hadWork = await this.#writer.update(goal, ledger);
+			if (hadWork) await pause(retryMs + ledger.Names.length * pauseMsPerHost, clock, signal);
 		});
 		this.#isWriting = false;
 	}
@@ -177,6 +200,7 @@ export class RecordKeeper {
 		return this.#names.names;
 	}
 
+	/** Runs `work`. If it fails, remembers the error and pauses before the caller retries. */
 	async #attempt(kind: "read" | "write", work: () => Promise<void>): Promise<void> {
 		const { clock, signal } = this.#deps;
 		try {
@@ -187,8 +211,9 @@ export class RecordKeeper {
 				text: errorMessage(error),
 				sinceMs: this.#errors.get(kind)?.sinceMs ?? clock.monotonicMs(),
 			});
-			// Discard what is known, because another balancer may change the records before this one reaches the servers
-			// again.
+
+			// Discard the view and the writer's cached results, because another balancer may change the records before this
+			// one reaches the servers again.
 			if (kind === "read") [this.#view, this.#writer] = [undefined, undefined];
 			await pause(retryMs, clock, signal);
 		}
@@ -209,7 +234,7 @@ export class RecordKeeper {
 			found.push({
 				Code: "public-address-unknown",
 				Text: "this machine is not in the DNS records, because it does not listen on a public address",
-				Advice: "set DISCO_PUBLIC_ADDRESS to the address at which visitors reach this machine, or to none",
+				Advice: 'set DISCO_PUBLIC_ADDRESS to the address at which visitors reach this machine, or to "none"',
 			});
 		}
 

@@ -42,7 +42,7 @@ test("a wildcard covers the hosts that do not hide it", () => {
 		{ domains: ["a.org", "b.org"], wildcards: ["a.org"] },
 	);
 	const having = (need: Need) => [...names.keys()].filter((name) => names.get(name) === need).join(" ");
-	expect([having("own"), having("covered")]).toEqual([
+	expect([having("own-records"), having("covered-by-wildcard")]).toEqual([
 		"a.org *.a.org y.a.org z.y.a.org *.b.org y.b.org",
 		"x.a.org x.b.org",
 	]);
@@ -58,17 +58,17 @@ function plan(present: string, need: Need, adopts = false, name = "a.org") {
 }
 
 test.each<[string, Need, boolean, string]>([
-	["", "own", false, "+#we +new"],
-	["", "covered", false, ""],
-	["#we old", "own", false, "-old +new"],
-	["old", "own", false, "!old"],
-	["#they old", "own", false, "!#they !old"],
-	["#we other", "own", false, "!other"],
-	["#we old other", "own", false, "-old +new !other"],
-	["#they other", "own", true, "-#they -other +#we +new"],
-	["#we new other", "gone", false, "-#we -new"],
-	["new", "gone", true, ""],
-])("the records '%s' of a host that is %s (adopted: %s)", (present, need, adopts, wanted) => {
+	["", "own-records", false, "+#we +new"],
+	["", "covered-by-wildcard", false, ""],
+	["#we old", "own-records", false, "-old +new"],
+	["old", "own-records", false, "!old"],
+	["#they old", "own-records", false, "!#they !old"],
+	["#we other", "own-records", false, "!other"],
+	["#we old other", "own-records", false, "-old +new !other"],
+	["#they other", "own-records", true, "-#they -other +#we +new"],
+	["#we new other", "no-route", false, "-#we -new"],
+	["new", "no-route", true, ""],
+])("the records '%s' of a host whose need is %s (adopted: %s)", (present, need, adopts, wanted) => {
 	const { remove, add, foreign } = plan(present, need, adopts);
 	const steps = Object.entries({ "-": remove, "+": add, "!": foreign }).flatMap(([sign, records]) =>
 		records.map(({ value }) => sign + value.replace(markPrefix, "#")),
@@ -79,7 +79,7 @@ test.each<[string, Need, boolean, string]>([
 test("a refused host does not block the others of its batch", async () => {
 	const sent: string[] = [];
 	const refused = await sendChanges(
-		["good", "bad"].map((name) => plan("", "own", false, name)),
+		["good", "bad"].map((name) => plan("", "own-records", false, name)),
 		async (batch) => {
 			if (batch.some(({ host }) => host.name === "bad")) throw new DnsError("refused");
 			sent.push(...batch.map(({ host }) => host.name));

@@ -2,7 +2,7 @@ import { type Clock, pause } from "../../../lib/env/index.ts";
 import { type HostChange, splitIntoBatches } from "../dns/host-records.ts";
 import { DnsError } from "../dns/provider.ts";
 
-/** Route 53 allows five requests per second, and Cloudflare four on average. */
+/** The pause between batches. Route 53 allows five requests per second, and Cloudflare four on average. */
 const pauseMs = 300;
 /** Limits how often rejected batches are split to find the offending hosts. */
 const splitsMax = 16;
@@ -20,12 +20,15 @@ export async function sendChanges(
 	const batches = splitIntoBatches(changes.filter(({ add, remove }) => add.length + remove.length > 0));
 	let splits = 0;
 
+	// The halves of a rejected batch are appended to `batches`, so this loop sends them too.
 	for (const [at, batch] of batches.entries()) {
 		if (at > 0) await pause(pauseMs, clock, signal);
 		try {
 			await send(batch);
 		} catch (error) {
+			// Only a rejection of the batch itself can be narrowed down. An error with `retryAtMs` would affect any batch.
 			if (!(error instanceof DnsError) || error.retryAtMs !== undefined) throw error;
+
 			const half = batch.length >> 1;
 			if (half > 0 && splits++ < splitsMax) batches.push(batch.slice(0, half), batch.slice(half));
 			else for (const { host } of batch) refused.set(host.name, error.message);

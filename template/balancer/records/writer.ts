@@ -10,10 +10,21 @@ import type { Need } from "./names.ts";
 import { type HostPlan, planHost } from "./plan.ts";
 import { sendChanges } from "./send-changes.ts";
 
+/**
+ * Limits the lists of hosts in the ledger, which is the KV key in which each lock holder passes its state on to the
+ * next.
+ */
 const namesMax = 5_000;
+/** Limits the ledger's list of the addresses that the cluster has used. */
 const knownMax = 500;
 const nameLengthMax = 253;
-/** How long to wait before a host is read again, depending on its last result. */
+/**
+ * How long to wait before a host is read again, for each kind of result:
+ * - `correct`: its records are as they should be.
+ * - `foreign`: it has records that this cluster did not create.
+ * - `blocked`: its records cannot be managed, for example because it belongs to another zone.
+ * - `failed`: a request to the provider has failed.
+ */
 const recheckMs = { correct: 300_000, foreign: 60_000, blocked: 60_000, failed: 15_000 };
 
 export interface WriterDependencies {
@@ -26,9 +37,13 @@ export interface WriterDependencies {
 	readonly signal: AbortSignal;
 }
 
+/** The desired state of the DNS records. */
 export interface Goal {
+	/** The hosts and wildcards that must resolve to the balancers. */
 	readonly names: ReadonlyMap<string, Need>;
+	/** The addresses that they should resolve to. */
 	readonly addresses: readonly string[];
+	/** The hosts whose foreign records may be replaced, because the user has run `disco routes adopt`. */
 	readonly adoptions: readonly string[];
 }
 
@@ -43,7 +58,10 @@ interface Result {
  */
 export class RecordWriter {
 	readonly #deps: WriterDependencies;
-	/** The last result for each host, and the goal that produced it. */
+	/**
+	 * The last result for each host. `key` identifies the goal that produced it, and `dueMs` is the time of the next
+	 * check.
+	 */
 	readonly #results = new Map<string, Result & { readonly key: string; readonly dueMs: number }>();
 
 	constructor(deps: WriterDependencies) {
@@ -54,7 +72,9 @@ export class RecordWriter {
 		return this.#hostsWithResult("failed").length > 0;
 	}
 
-	/** Returns one problem per distinct reason. */
+	/**
+	 * Returns one problem for each host with foreign records, and one for each distinct reason why an update has failed.
+	 */
 	problems(): readonly ToolProblem[] {
 		const failed = new Map<string, string[]>();
 		const foreign: ToolProblem[] = [];
@@ -80,7 +100,10 @@ export class RecordWriter {
 		return [...failures, ...foreign];
 	}
 
-	/** Updates the hosts that are due, and returns whether there were any. Throws if the lock cannot be confirmed. */
+	/**
+	 * Updates the hosts that are due for a check, and returns false if there was nothing to do. `lastLedger` is the
+	 * ledger as the caller last read it. Throws if the lock cannot be confirmed.
+	 */
 	async update(goal: Goal, seen: RecordLedger): Promise<boolean> {
 		const { coordinator, clock, random, domains } = this.#deps;
 		const { addresses, adoptions } = goal;
@@ -89,14 +112,18 @@ export class RecordWriter {
 		const findDomain = (name: string) => withParents(name).find((each) => domains.includes(each));
 		const goalKey = (name: string) => [goal.names.get(name), adoptions.includes(name), addresses].join();
 
-		const all = new Set([...seen.Names, ...goal.names.keys()]);
-		for (const name of this.#results.keys()) if (!all.has(name)) this.#results.delete(name);
-		const due = [...all].filter((name) => {
+		// Hosts that are only in the ledger have lost their route, so their records must be deleted.
+		const allNames = new Set([...seen.Names, ...goal.names.keys()]);
+		for (const name of this.#results.keys()) if (!allNames.has(name)) this.#results.delete(name);
+
+		const due = [...allNames].filter((name) => {
 			const last = this.#results.get(name);
-			return (last?.key !== goalKey(name) || last.dueMs <= clock.monotonicMs()) && findDomain(name) !== undefined;
+			const isOutdated = last?.key !== goalKey(name) || last.dueMs <= clock.monotonicMs();
+			return isOutdated && findDomain(name) !== undefined;
 		});
 		if (due.length === 0 && addresses.join() === seen.Addresses.join()) return false;
 
+		// Store the addresses before any record uses them, because only records with a `Known` address count as ours.
 		const ledger = await coordinator.updateLedger(({ Owner, Known }) => ({
 			Owner: Owner || Buffer.from(random.bytes(8)).toString("hex"),
 			Addresses: addresses,
@@ -104,7 +131,8 @@ export class RecordWriter {
 		}));
 
 		const settle = (name: string, result: Result) => {
-			// Align the due times, so that hosts become due together, because each round lists the whole zone.
+			// Round the due time up to a multiple of the interval. Each round lists the whole zone, so it is cheaper if many
+			// hosts become due together.
 			const stepMs = recheckMs[result.kind];
 			const dueMs = (Math.floor(clock.monotonicMs() / stepMs) + 1) * stepMs;
 			this.#results.set(name, { ...result, key: goalKey(name), dueMs });
@@ -143,15 +171,22 @@ export class RecordWriter {
 		if (zone === undefined) throw new DnsError(`the DNS provider has no zone for ${domain}`);
 
 		const plans = (await provider.readHosts(zone, names)).map((host) =>
-			planHost(host, { need: goal.names.get(host.name) ?? "gone", adopts: goal.adoptions.includes(host.name) }, ledger),
+			planHost(
+				host,
+				{ need: goal.names.get(host.name) ?? "no-route", adopts: goal.adoptions.includes(host.name) },
+				ledger,
+			),
 		);
-		const namesWith = (isOurs: boolean) => plans.filter((plan) => plan.isOurs === isOurs).map(({ host }) => host.name);
+		const managedNames = plans.filter(({ isOurs }) => isOurs).map(({ host }) => host.name);
+		const unmanagedNames = plans.filter(({ isOurs }) => !isOurs).map(({ host }) => host.name);
 
-		// Update the ledger first, so that no record is forgotten if this machine fails now.
+		// Add the hosts to the ledger before creating their records, so that the next lock holder knows about them even if
+		// this machine fails now.
 		const updatedLedger = await coordinator.updateLedger(({ Names }) => ({
-			Names: [...new Set([...Names, ...namesWith(true)])].slice(0, namesMax),
+			Names: [...new Set([...Names, ...managedNames])].slice(0, namesMax),
 		}));
 		const listed = new Set(updatedLedger.Names);
+		// A host that did not fit in the ledger gets no records, because they would never be cleaned up.
 		const hasRoom = ({ isOurs, host }: HostPlan) => !isOurs || listed.has(host.name);
 
 		const send = async (batch: readonly HostChange[]) => {
@@ -164,8 +199,9 @@ export class RecordWriter {
 		};
 		const refused = await sendChanges(plans.filter(hasRoom), send, this.#deps);
 
-		const gone = new Set(namesWith(false).filter((name) => !refused.has(name)));
-		await coordinator.updateLedger(({ Names }) => ({ Names: Names.filter((name) => !gone.has(name)) }));
+		// A host whose change was rejected may still have our records, so it stays in the ledger.
+		const released = new Set(unmanagedNames.filter((name) => !refused.has(name)));
+		await coordinator.updateLedger(({ Names }) => ({ Names: Names.filter((name) => !released.has(name)) }));
 
 		const full: Result = { kind: "blocked", reason: `the limit is ${namesMax} hosts; use a wildcard` };
 		return new Map(

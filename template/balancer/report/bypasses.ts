@@ -6,7 +6,8 @@ import { isPrivate } from "../routes/private-names.ts";
 import type { Route, RouteTable } from "../routes/types.ts";
 
 /**
- * Returns a warning for each protected path that is unprotected on another host of the same service, such as `www.`.
+ * Returns a warning for each route whose protection can be bypassed. For example, `example.com/admin` requires a
+ * password, but `www.example.com` sends all paths to the same instance, including `/admin`.
  */
 export const bypassWarnings = memoizeByObject(({ routes }: RouteTable): ReadonlyMap<Route, string> => {
 	const warnings = new Map<Route, string>();
@@ -16,15 +17,17 @@ export const bypassWarnings = memoizeByObject(({ routes }: RouteTable): Readonly
 	const byService = groupBy(routes.values(), ({ service }) => service);
 	const byHost = groupBy(routes.values(), ({ address }) => address.host);
 
+	// Routes with a rewrite are skipped, because their instance sees a different path than the one in the address.
 	for (const route of guarded.filter(({ options }) => options.rewrite === undefined)) {
 		const { path } = route.address;
-		const open = byService.get(route.service)?.find((other) => {
+		const bypass = byService.get(route.service)?.find((other) => {
+			// A route with a longer matching path on the other host would receive the request instead of `other`.
 			const isLonger = (each: Route) => each.address.path.length > other.address.path.length && matches(each, path);
 			return isOpenAt(other, path) && sharesInstance(route, other) && !byHost.get(other.address.host)?.some(isLonger);
 		});
-		if (open === undefined) continue;
+		if (bypass === undefined) continue;
 
-		const address = routeAddressText({ ...open.address, path });
+		const address = routeAddressText({ ...bypass.address, path });
 		warnings.set(route, `the same instance is unprotected at ${address}; add that address to the protected route`);
 	}
 	return warnings;

@@ -10,8 +10,9 @@ import { type LocalRoutes, localRoutesFile } from "../../../lib/routes/local-rou
 const poll = { activeMs: 2_000, idleMs: 60_000 };
 
 /**
- * Keeps the report in a file for as long as `read` returns one, and removes the file otherwise. Resolves after the
- * signal has been aborted.
+ * Keeps this balancer's report of its routes in a file for as long as `read` returns one, and removes the file
+ * otherwise. The file lets the routes be inspected while the cluster has no leader to report them to. Runs until the
+ * signal is aborted.
  */
 export async function keepLocalView(
 	dataDir: string,
@@ -19,6 +20,7 @@ export async function keepLocalView(
 	{ activity, log, signal }: { readonly activity: Activity; readonly log: Logger; readonly signal: AbortSignal },
 ): Promise<void> {
 	const path = join(dataDir, localRoutesFile);
+	// The file may be left over from a previous process. For as long as it may exist, the loop polls at its faster rate.
 	for (let mayExist = true; !signal.aborted; await activity.pause(poll, signal, mayExist)) {
 		const report = read();
 		try {

@@ -16,8 +16,9 @@ const poll = { activeMs: 500, idleMs: 6_000 };
 interface Options {
 	readonly snapshot: () => Snapshot | undefined;
 	readonly driver: RouteDriver | undefined;
-	/** Returns why no route is served. */
+	/** Returns the reason why no route is served at all, or undefined if the balancer is serving. */
 	readonly outage: () => string | undefined;
+	/** Returns the user's template partials that are invalid. */
 	readonly partialFailures: () => readonly PartialFailure[];
 	readonly traffic: TrafficWatch;
 	readonly clock: Clock;
@@ -30,8 +31,9 @@ export class RouteObserver {
 	readonly #options: Options;
 	readonly reachability = new Reachability();
 	readonly #dates = new RouteDates();
+	/** The last reports, and the values from which they were computed. */
 	#cache: { readonly sources: readonly unknown[]; readonly reports: readonly RouteReport[] } | undefined;
-	/** The number of consecutive rounds in which each problem was seen. */
+	/** For each problem's log line, the number of consecutive calls of `#logProblems` that have seen it. */
 	#rounds = new Map<string, number>();
 
 	constructor(options: Options) {
@@ -48,16 +50,19 @@ export class RouteObserver {
 			if (signal.aborted) return;
 
 			const snapshot = this.#options.snapshot();
+			// Problems are examined once per regular reading of HAProxy's counters.
 			const isRound = clock.monotonicMs() - roundAtMs >= regularReadingMs(snapshot);
 			if (isRound) roundAtMs = clock.monotonicMs();
 
 			const failing = traffic.takeUnconnectable();
 			if (snapshot === undefined) continue;
-			// Thousands of probes would delay the rendering of the first file.
+			// Postpone the first probes until the balancer is serving, because thousands of them would delay the rendering of
+			// its first configuration file.
 			if (probed === undefined && this.#options.outage() !== undefined) continue;
 
 			if (snapshot !== probed || failing.size > 0 || hasFailures) {
 				const servers = [...snapshot.backends.values()].flatMap(({ backend }) => backend.servers);
+				// Servers behind the mTLS link are skipped, because their address is that of the other machine's balancer.
 				await this.reachability.probe(
 					servers.filter((server) => !isLinked(server)),
 					failing,
@@ -93,6 +98,7 @@ export class RouteObserver {
 		return this.#cache.reports;
 	}
 
+	/** Logs each problem once, when it is seen for the second time in a row, so that brief problems are not logged. */
 	#logProblems(): void {
 		// The cause of an outage is logged once, not for each route.
 		if (this.#options.outage() !== undefined) return;

@@ -11,14 +11,20 @@ import type { RoutesConfig } from "../../config/index.ts";
 
 type Dependencies = Readonly<{ client: Client; clock: Clock; log: Logger; signal: AbortSignal }>;
 
-/** Returns a function that starts a registration, and retries it until it succeeds or a newer one replaces it. */
+/**
+ * Returns a function that starts to register this balancer as a service. A failed registration is retried until it
+ * succeeds, or until the function is called again.
+ */
 export function createSelfRegistration(config: RoutesConfig, { client, clock, log, signal }: Dependencies): () => void {
 	const work = new InOrder();
 	let newest = 0;
 
 	async function attempt(turn: number, backoff: Backoff): Promise<void> {
 		try {
-			await work.run(async () => turn === newest && !signal.aborted && register(config, client));
+			await work.run(async () => {
+				const isCurrent = turn === newest && !signal.aborted;
+				if (isCurrent) await register(config, client);
+			});
 		} catch (error) {
 			log.warn(`failed to register the service haproxy: ${errorMessage(error)}`);
 			void backoff.wait(clock, signal).then(() => attempt(turn, backoff));
@@ -29,8 +35,8 @@ export function createSelfRegistration(config: RoutesConfig, { client, clock, lo
 }
 
 /**
- * Registers the service `haproxy` with a tag for each backend name in its configuration, so that
- * `api.haproxy.service.consul` resolves to it.
+ * Registers the service `haproxy`, with the tag NAME for each `backend NAME_backend` in HAProxy's configuration. The
+ * backend `api_backend` thus makes `api.haproxy.service.consul` resolve to this balancer.
  */
 async function register({ file, bind, httpPort: Port }: RoutesConfig, client: Client): Promise<void> {
 	const Tags = readFileSync(file, "utf8").match(/(?<=^backend )\S+(?=_backend\s*$)/gm) ?? [];
@@ -39,7 +45,7 @@ async function register({ file, bind, httpPort: Port }: RoutesConfig, client: Cl
 	const reachable = own.find((each) => each?.family === "IPv4" && !each.internal)?.address ?? "127.0.0.1";
 	const Address = bind.find((address) => address !== "0.0.0.0" && address !== "::") ?? reachable;
 
-	// The first check may run before HAProxy is listening.
+	// One failure is tolerated, because the first check may run before HAProxy is listening.
 	const times = { Interval: "2s", Timeout: "1s", FailuresBeforeCritical: 2, DeregisterCriticalServiceAfter: "1m" };
 	const Check = { Name: "HAProxy listens", TCP: hostPort(Address, Port), Status: "passing", ...times } as const;
 	await client.agent.registerService({ ID: `haproxy-${hostname()}`, Name: "haproxy", Tags, Address, Port, Check });

@@ -14,18 +14,19 @@ const reasons: Readonly<Record<string, string>> = {
 };
 
 /**
- * Checks whether the balancer can connect to its servers. It tries each server until a connection succeeds. After that,
- * it tries again only if HAProxy has failed to connect, because some programs log every connection.
+ * Checks whether the balancer can open a TCP connection to its servers. It tries each server until a connection
+ * succeeds. After that, it tries again only if HAProxy has failed to connect, because some programs log every
+ * connection.
  */
 export class Reachability {
-	/** The reason why a connection failed, or an empty string after a success. */
+	/** For each server, the reason why the connection failed, or an empty string after a success. */
 	#results = new Map<string, string>();
 
 	/**
 	 * Returns undefined if the server has not been tried yet, an empty string if it is reachable, and otherwise the
 	 * reason why it is not.
 	 */
-	of(server: Server): string | undefined {
+	connectError(server: Server): string | undefined {
 		return this.#results.get(serverKey(server));
 	}
 
@@ -33,16 +34,22 @@ export class Reachability {
 		return [...this.#results.values()].some((problem) => problem !== "");
 	}
 
+	/**
+	 * Connects to the servers that are not known to be reachable. `failing` has the names of the servers to which HAProxy
+	 * has failed to connect, which are tried again regardless.
+	 */
 	async probe(servers: readonly Server[], failing: ReadonlySet<string>): Promise<void> {
 		const results = new Map<string, string>();
 		const due = new Map<string, Server>();
 		for (const server of servers) {
 			// Forget the result of a server in maintenance, because its successor can get the same name and address.
 			if (server.state === "maint") continue;
-			if (this.of(server) === "" && !failing.has(server.name)) results.set(serverKey(server), "");
+			const isKnownReachable = this.connectError(server) === "" && !failing.has(server.name);
+			if (isKnownReachable) results.set(serverKey(server), "");
 			else if (server.state === "ready") due.set(serverKey(server), server);
 		}
 
+		// The workers share one iterator, so each server is tried once and at most `connectionsMax` at a time.
 		const waiting = due.entries();
 		const work = async () => {
 			for (const [key, server] of waiting) results.set(key, await connectionProblem(server));
@@ -54,6 +61,7 @@ export class Reachability {
 
 const serverKey = memoizeByObject((server: Server) => `${server.name} ${endpointText(server)}`);
 
+/** Resolves with the reason why the connection failed, or with an empty string if it succeeded. */
 function connectionProblem({ address, port }: Server): Promise<string> {
 	return new Promise((resolve) => {
 		const socket = connect({ host: address, port, timeout: timeoutMs }).unref();

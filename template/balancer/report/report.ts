@@ -23,16 +23,18 @@ import type { Reachability } from "./reachability.ts";
 
 /** The facts that the balancer has observed at runtime. */
 export interface Observations {
-	readonly traffic: Pick<TrafficWatch, "of" | "failure">;
-	readonly reachability: Pick<Reachability, "of">;
+	readonly traffic: Pick<TrafficWatch, "stats" | "failure">;
+	readonly reachability: Pick<Reachability, "connectError">;
 	/** Undefined with nginx. */
 	readonly driver: Pick<RouteDriver, "hasBackend" | "leadsToInstances" | "certificateRefusal"> | undefined;
 	/** The reason why no route is served at all. */
 	readonly outage: string | undefined;
+	/** The user's template partials that are invalid. */
 	readonly partialFailures: readonly PartialFailure[];
 	readonly nowMs: number;
 }
 
+/** One problem of a route. */
 interface Finding {
 	readonly cause: RouteCause;
 	readonly text: string;
@@ -40,6 +42,11 @@ interface Finding {
 	readonly isFatal: boolean;
 }
 
+/** The values for the last argument of `finding`. */
+const fatal = true;
+const notFatal = false;
+
+/** The cause that is reported for an instance with a problem, by the instance's state. */
 const instanceCauses = {
 	invalid: "invalid",
 	critical: "check-failing",
@@ -47,7 +54,10 @@ const instanceCauses = {
 	draining: "no-instance",
 } as const;
 
-/** Returns reports for the routes and the refused claims, failing ones first. */
+/**
+ * Returns the reports that `disco routes` shows, failing ones first. There is one for each route, and one for each
+ * address that a service has requested (a claim) but was refused.
+ */
 export function routeReports(snapshot: Snapshot, observed: Observations): readonly RouteReport[] {
 	const reports = [...snapshot.table.routes.values()].map((route) => currentReport(route, snapshot, observed));
 	return [...reports, ...refusedReports(snapshot.table.refused)].sort(compareRoutes);
@@ -55,24 +65,27 @@ export function routeReports(snapshot: Snapshot, observed: Observations): readon
 
 const lastReports = new WeakMap<Route, { readonly facts: readonly unknown[]; readonly report: RouteReport }>();
 
-/** Returns a route's report. It reuses the last one if nothing that `routeReport` reads has changed. */
+/** Returns a route's report. It reuses the last one if none of the values that `buildRouteReport` reads has changed. */
 function currentReport(route: Route, snapshot: Snapshot, observed: Observations): RouteReport {
 	const { key, address, options, number } = route;
 	const { backends, certificates, inside } = snapshot;
 	const { driver, traffic, reachability, outage, partialFailures } = observed;
 	const backend = backends.get(number)?.backend;
+
+	// In these cases the report depends on more than the `facts` below, so it is not cached.
 	if (backend === undefined || options.forwardAuth !== undefined || driver?.hasBackend(backend.name) === false)
 		return routeReport(route, snapshot, observed);
 
-	const facts: unknown[] = [backend, outage, partialFailures, inside?.problems.get(key), traffic.of(key)];
+	const facts: unknown[] = [backend, outage, partialFailures, inside?.problems.get(key), traffic.stats(key)];
 	facts.push(traffic.failure(key), bypassWarnings(snapshot.table).get(route));
-	for (const server of backend.servers) facts.push(reachability.of(server), traffic.of(key, server.name));
+	for (const server of backend.servers) facts.push(reachability.connectError(server), traffic.stats(key, server.name));
 	const { scheme, host } = address;
 	if (scheme === "https")
 		facts.push(certificates.certificates.get(host), certificates.problems.get(host), driver?.certificateRefusal(host));
 
 	const last = lastReports.get(route);
 	if (last?.facts.every((fact, at) => fact === facts[at])) return last.report;
+
 	const report = routeReport(route, snapshot, observed);
 	lastReports.set(route, { facts, report });
 	return report;
@@ -80,7 +93,8 @@ function currentReport(route: Route, snapshot: Snapshot, observed: Observations)
 
 function routeReport(route: Route, snapshot: Snapshot, observed: Observations): RouteReport {
 	const { key, address, options, redirectTo } = route;
-	const [isUsed, primaryInstance] = [inUse(route), findPrimary(route.claims, route.primary)?.instance];
+	const isUsed = inUse(route);
+	const primaryInstance = findPrimary(route.claims, route.primary)?.instance;
 	const { name = "", servers = [], ejected } = snapshot.backends.get(route.number)?.backend ?? {};
 	const bySuffix = new Map(servers.map((server) => [serverNameSuffix(server.name), server]));
 
@@ -88,7 +102,9 @@ function routeReport(route: Route, snapshot: Snapshot, observed: Observations): 
 		const suffix = serverSuffix(claim.instance);
 		const server = bySuffix.get(suffix);
 		const report = instanceReport(claim, route, server, observed);
+
 		if (server !== undefined && isEjected(server, ejected)) {
+			// The evidence is empty during a trial ejection, which is not reported.
 			const evidence = ejected?.get(suffix);
 			return evidence
 				? { ...report, Ejected: true, Problem: `ejected: it ${evidence}` }
@@ -96,28 +112,27 @@ function routeReport(route: Route, snapshot: Snapshot, observed: Observations): 
 		}
 
 		const standsBy = report.State === "draining" && claim.instance.Status === "passing" && !isUsed(claim.instance);
-		// With ROUTE_PREFER, an instance on standby counts as ready, because it is used as soon as it is needed.
+		// Without a primary, an instance is on standby because of `ROUTE_PREFER`. It counts as ready, because it is used as
+		// soon as it is needed.
 		return standsBy && route.primary === undefined ? { ...report, State: "ready" } : report;
 	});
 
 	const ready = instances.filter(({ State, Reachable }) => State === "ready" && Reachable !== false).length;
 	const { Certificate, problem: certificateProblem, isUnusable = false } = certificateStatus(route, snapshot, observed);
+	// Without a ready instance, failing requests are only a consequence of the instances' problems.
 	const failure = ready === 0 ? undefined : observed.traffic.failure(key);
 	const failureCause = failure?.evidence === "counts" ? "requests-failing" : "probes-failing";
 
+	// A missing primary is left to `primaryFindings`, which explains it better.
+	const isPrimaryMissing = route.primary !== undefined && primaryInstance === undefined;
 	const isAllDraining =
-		ready === 0 &&
-		instances.length > 0 &&
-		(route.primary === undefined || primaryInstance !== undefined) &&
-		instances.every(({ Problem }) => Problem === "");
+		ready === 0 && instances.length > 0 && !isPrimaryMissing && instances.every(({ Problem }) => Problem === "");
+	const isVacant = route.vacantSinceMs !== undefined;
+
 	const found = [
-		finding("not-loaded", observed.outage, true),
+		finding("not-loaded", observed.outage, fatal),
 		partialFindings(route, name, observed.partialFailures),
-		finding(
-			"no-instance",
-			route.vacantSinceMs === undefined ? undefined : "no instance has this address any more",
-			true,
-		),
+		isVacant ? finding("no-instance", "no instance has this address any more", fatal) : [],
 		primaryFindings(route),
 		(options.forwardAuth ?? []).flatMap(({ service }) => forwardAuthFinding(service, snapshot, observed)),
 		instances.flatMap(({ ID, Node, State, Problem, Ejected }) =>
@@ -127,33 +142,20 @@ function routeReport(route: Route, snapshot: Snapshot, observed: Observations): 
 				ready === 0,
 			),
 		),
-		isAllDraining ? finding("no-instance", "all instances are draining or have weight 0", true) : [],
-		finding("invalid", snapshot.inside?.problems.get(key), false),
+		isAllDraining ? finding("no-instance", "all instances are draining or have weight 0", fatal) : [],
+		finding("invalid", snapshot.inside?.problems.get(key), notFatal),
 		loadingFinding(route, name, observed),
 		finding(failureCause, failure?.text, failure?.isDown === true),
 		finding("certificate", certificateProblem, isUnusable),
 		(options.auth ?? []).flatMap((list) => usersFinding(list, snapshot)),
 	].flat();
 
+	// The first finding determines the route's state and cause, so the fatal ones come first.
 	const findings = [...found.filter(({ isFatal }) => isFatal), ...found.filter(({ isFatal }) => !isFatal)];
 	const [first] = findings;
 
-	const warnings = [...new Set(route.claims.flatMap(({ warning }) => warning ?? []))];
-	const gaps = [describeDisagreement(route), bypassWarnings(snapshot.table).get(route)];
-	warnings.push(...gaps.filter((text) => text !== undefined));
-	if (primaryInstance !== undefined && instances.length > 1)
-		warnings.push(
-			`only ${shortInstanceName(primaryInstance)} is used, because the instances may have different data; set ROUTE_BALANCE=true to use all of them`,
-		);
-
-	const origins = route.claims.find((claim) => claim.options === options)?.origins;
-	const optionTexts = optionsIn(options).flatMap((option) => {
-		const from = origins?.get(option.key)?.join(", ");
-		return [option.describe?.(options[option.key]) ?? []]
-			.flat()
-			.map((text) => (from ? `${text} (from ${from})` : text));
-	});
-	if (isPrivate(route)) optionTexts.unshift("private networks only");
+	const warnings = collectWarnings(route, snapshot, primaryInstance);
+	const optionTexts = describeOptions(route);
 
 	return {
 		Address: routeAddressText(address),
@@ -169,84 +171,122 @@ function routeReport(route: Route, snapshot: Snapshot, observed: Observations): 
 		...(warnings.length > 0 && { Warnings: warnings }),
 		Options: redirectTo === undefined ? optionTexts : [`redirect to ${routeAddressText(redirectTo)}`],
 		...(Certificate && { Certificate }),
-		Traffic: observed.traffic.of(key),
+		Traffic: observed.traffic.stats(key),
 		Instances: instances,
 	};
 }
 
+/** Returns the remarks about a route that do not affect its state. */
+function collectWarnings(route: Route, snapshot: Snapshot, primaryInstance: Claim["instance"] | undefined): string[] {
+	const warnings = [...new Set(route.claims.flatMap(({ warning }) => warning ?? []))];
+
+	const protectionGaps = [describeDisagreement(route), bypassWarnings(snapshot.table).get(route)];
+	warnings.push(...protectionGaps.filter((text) => text !== undefined));
+
+	if (primaryInstance !== undefined && route.claims.length > 1)
+		warnings.push(
+			`only ${shortInstanceName(primaryInstance)} is used, because the instances may have different data; set ROUTE_BALANCE=true to use all of them`,
+		);
+	return warnings;
+}
+
+/** Describes each option of a route. If option sets apply, it also says which set or label the option came from. */
+function describeOptions(route: Route): string[] {
+	const { options } = route;
+	const origins = route.claims.find((claim) => claim.options === options)?.origins;
+
+	const optionTexts = optionsIn(options).flatMap((option) => {
+		const from = origins?.get(option.key)?.join(", ");
+		const descriptions = [option.describe?.(options[option.key]) ?? []].flat();
+		return descriptions.map((text) => (from ? `${text} (from ${from})` : text));
+	});
+	if (isPrivate(route)) optionTexts.unshift("private networks only");
+	return optionTexts;
+}
+
+/** Returns a list with one finding, or an empty list if `text` is undefined. */
 function finding(cause: RouteCause, text: string | undefined, isFatal: boolean): readonly Finding[] {
 	return text === undefined ? [] : [{ cause, text, isFatal }];
 }
 
+/** Returns the problems of a route that sends all connections to one instance, its primary. */
 function primaryFindings({ primary, claims }: Route): readonly Finding[] {
 	if (primary === undefined || claims.length === 0 || failsOver(claims)) return [];
 
 	const used = findPrimary(claims, primary);
 	if (used === undefined)
-		return finding("no-instance", `its instance is not running, and ${describePin(primary)}`, true);
+		return finding("no-instance", `its instance is not running, and ${describePin(primary)}`, fatal);
 
 	const strays = claims.filter((claim) => claim !== used && claim.options.weight !== 0);
 	const advice = 'remove it, give it ROUTE_WEIGHT=0, or switch to it with "disco routes move"';
 	return strays.flatMap(({ instance }) =>
-		finding("taken", `${shortInstanceName(instance)} is a second instance; ${advice}`, false),
+		finding("taken", `${shortInstanceName(instance)} is a second instance; ${advice}`, notFatal),
 	);
 }
 
+/** Returns a finding for each invalid partial that disables this route. */
 function partialFindings(route: Route, backend: string, failures: readonly PartialFailure[]): readonly Finding[] {
 	const isHttp = route.address.scheme === "http" || route.address.scheme === "https";
+
 	return failures.flatMap(({ name, reason, closes }) => {
-		const isClosed =
-			closes === "all" ? isHttp && (name !== "backend.tpl" || route.redirectTo === undefined) : closes.has(backend);
-		return finding("invalid", isClosed ? `the partial ${name} is invalid: ${reason}` : undefined, true);
+		// `closes` lists the disabled backends, and "all" means every HTTP backend. backend.tpl does not affect redirects.
+		const isExempt = name === "backend.tpl" && route.redirectTo !== undefined;
+		const isDisabled = closes === "all" ? isHttp && !isExempt : closes.has(backend);
+		return finding("invalid", isDisabled ? `the partial ${name} is invalid: ${reason}` : undefined, fatal);
 	});
 }
 
 /** Returns the problems with shared partials, which do not belong to a particular route. */
 export function sharedPartialProblems(failures: readonly PartialFailure[]): readonly ToolProblem[] {
 	return failures.flatMap(({ name, reason, closes, keepsPrevious }) => {
+		// A partial that disables particular backends is reported with their routes instead.
 		if (closes !== "all" && closes.size > 0) return [];
 
-		const effect = keepsPrevious
-			? "its previous version stays active until the balancer is restarted"
-			: closes === "all"
-				? "all HTTP and HTTPS routes are disabled, because it may protect them"
-				: "the balancer runs without it";
+		let effect = "the balancer runs without it";
+		if (keepsPrevious) effect = "its previous version stays active until the balancer is restarted";
+		else if (closes === "all") effect = "all HTTP and HTTPS routes are disabled, because it may protect them";
 		return { Code: "partial-invalid", Text: `the partial ${name} is invalid: ${reason}; ${effect}` };
 	});
 }
 
+/** Returns a finding if the route's forward auth service has no usable instance, or if all of them are unreachable. */
 function forwardAuthFinding(
 	service: string,
 	{ backends, table }: Snapshot,
 	observed: Observations,
 ): readonly Finding[] {
 	const servers = backends.get(table.authServices.get(service) ?? 0)?.backend.servers.filter(takesRequests);
-	if (servers === undefined || servers.some((server) => !observed.reachability.of(server))) return [];
+	if (servers === undefined || servers.some((server) => !observed.reachability.connectError(server))) return [];
 
-	const [first] = servers;
+	const [server] = servers;
 	const text =
-		first === undefined
+		server === undefined
 			? `the service ${service} has no instance that can authenticate clients`
-			: `the balancer cannot connect to the forward auth service ${service} at ${endpointText(first)}: ${observed.reachability.of(first)}`;
-	return finding("login-service", text, true);
+			: `the balancer cannot connect to the forward auth service ${service} at ${endpointText(server)}: ${observed.reachability.connectError(server)}`;
+	return finding("login-service", text, fatal);
 }
 
-/** Until its new rules are loaded, a route can keep serving with its previous ones. */
+/**
+ * Returns a finding if HAProxy has not loaded the route's current rules yet. That is not fatal as long as the route
+ * keeps serving with its previous rules.
+ */
 function loadingFinding({ key, isAvailable }: Route, backend: string, { driver, outage }: Observations) {
 	if (driver === undefined || outage !== undefined || !isAvailable || driver.hasBackend(backend)) return [];
 	const text = "HAProxy has not loaded the rules of this route; if this persists, check its log";
 	return finding("not-loaded", text, !driver.leadsToInstances(key));
 }
 
+/** Returns a finding if an entry of the `ROUTE_AUTH` user list could not be used. */
 function usersFinding(auth: string, { context }: Snapshot): readonly Finding[] {
 	const list = context.users.get(auth);
 	const leftOut = list !== undefined && "users" in list ? list.leftOut : undefined;
-	return finding("invalid", leftOut && `a user in ${routeKeys.users}${auth} cannot log in: ${leftOut}`, false);
+	return finding("invalid", leftOut && `a user in ${routeKeys.users}${auth} cannot log in: ${leftOut}`, notFatal);
 }
 
 function certificateStatus({ address }: Route, { certificates }: Snapshot, { driver, nowMs }: Observations) {
 	if (address.scheme !== "https") return {};
 
+	// A certificate that HAProxy has rejected counts as missing.
 	const refusal = driver?.certificateRefusal(address.host);
 	const found = refusal === undefined ? certificates.certificates.get(address.host) : undefined;
 
@@ -273,19 +313,23 @@ function instanceReport(
 	const { instance, problem, redirectTo } = claim;
 	const base = {
 		...instanceLocation(claim),
-		Traffic: server === undefined ? noTraffic : observed.traffic.of(route.key, server.name),
+		Traffic: server === undefined ? noTraffic : observed.traffic.stats(route.key, server.name),
 	};
 
 	if (problem !== undefined) return { ...base, State: "invalid", Problem: problem };
-	if (redirectTo !== undefined || (claim.options.redirect && !instance.Port))
-		return { ...base, State: "ready", Problem: "" };
+
+	// The balancer sends redirects itself, so the instance's health does not matter.
+	const isOnlyRedirect = redirectTo !== undefined || (claim.options.redirect && !instance.Port);
+	if (isOnlyRedirect) return { ...base, State: "ready", Problem: "" };
+
 	if (instance.Status === "critical")
 		return { ...base, State: "critical", Problem: `its check "${instance.Failing}" is failing` };
 	if (instance.Link?.way === "down")
-		return { ...base, State: "ready", Reachable: false, Problem: `the link to ${instance.Node} does not work` };
+		return { ...base, State: "ready", Reachable: false, Problem: `the mTLS link to ${instance.Node} does not work` };
 
-	if (server === undefined && instance.Port === 0 && instance.Meta[containerKey] !== undefined)
-		return { ...base, State: "invalid", Problem: "its port is not published, and this balancer has no link" };
+	const isUnpublishedContainer = instance.Port === 0 && instance.Meta[containerKey] !== undefined;
+	if (server === undefined && isUnpublishedContainer)
+		return { ...base, State: "invalid", Problem: "its port is not published, and this balancer has no mTLS link" };
 
 	if (!isProtectedBy(claim, route.options)) {
 		if (instance.Status === "maintenance") return { ...base, State: "draining", Problem: "" };
@@ -297,14 +341,16 @@ function instanceReport(
 	}
 
 	if (server === undefined) {
-		const [leftOut = "its ROUTE_PROTOCOL differs from that of the newest instance"] = selectInstances([
+		// The backend has left the instance out. If `selectInstances` accepts it, the only other reason is its protocol.
+		const [reason = "its ROUTE_PROTOCOL differs from that of the newest instance"] = selectInstances([
 			instance,
 		]).leftOut;
-		return { ...base, State: "invalid", Problem: leftOut.replace(/^.* is left out: /s, "") };
+		return { ...base, State: "invalid", Problem: reason.replace(/^.* is left out: /s, "") };
 	}
 	if (server.state !== "ready" || server.weight === 0) return { ...base, State: "draining", Problem: "" };
 
-	const connectError = observed.reachability.of(server);
+	// This is undefined until the server has been tried, and empty if it is reachable.
+	const connectError = observed.reachability.connectError(server);
 	if (connectError === undefined) return { ...base, State: "ready", Problem: "" };
 	return {
 		...base,
@@ -319,7 +365,7 @@ function instanceLocation({ instance: { ID, Node, Address, Port, Link: link } }:
 	return { ID, Node, Address: address, ...(link && { Way: link.way }) };
 }
 
-/** Returns one report for each service and address. */
+/** Returns the reports for claims that got no route: one for each service and address. */
 function refusedReports(claims: readonly Claim[]): readonly RouteReport[] {
 	const groups = new Map<string, { address: string; claims: Claim[] }>();
 	for (const claim of claims) {

@@ -3,26 +3,37 @@ import { inconclusiveResponsesMin } from "../traffic/failure-streak.ts";
 import { noTraffic } from "../traffic/tally.ts";
 
 interface DatedReport {
-	readonly given: RouteReport;
+	/** The report as it was passed in. */
+	readonly original: RouteReport;
+	/** The same report with `Since` and `ServedAt`. */
 	readonly dated: RouteReport;
-	/** The number of responses since `ServedAt`, or since a later reading in which most requests failed. */
+	/**
+	 * The number of responses that did not fail since the route last counted as serving. A reading in which most requests
+	 * fail resets it.
+	 */
 	readonly responses: number;
 }
 
-/** Adds two times to each report: when its problem began, and when the route last served visitors. */
+/**
+ * Adds two times to each report: when its problem began (`Since`), and when the route last served visitors
+ * (`ServedAt`).
+ */
 export class RouteDates {
 	#known = new Map<string, DatedReport>();
 
-	/** Must be called with all reports. For an unchanged report, it returns the same object as before. */
+	/**
+	 * Returns the reports with their times. It must be called with the reports of all routes, because it forgets the
+	 * others. For an unchanged report, it returns the same object as before.
+	 */
 	update(reports: readonly RouteReport[], nowMs: number): readonly RouteReport[] {
 		const previous = this.#known;
 		const now = new Date(nowMs).toISOString();
 		this.#known = new Map();
 
-		return reports.map((given) => {
-			const key = `${given.Address} ${given.WholePath} ${given.Project} ${given.Service} ${given.State === "refused"}`;
+		return reports.map((report) => {
+			const key = `${report.Address} ${report.WholePath} ${report.Project} ${report.Service} ${report.State === "refused"}`;
 			const known = previous.get(key);
-			const entry = known?.given === given ? known : withDates(given, known, now);
+			const entry = known?.original === report ? known : withDates(report, known, now);
 			this.#known.set(key, entry);
 			return entry.dated;
 		});
@@ -37,17 +48,20 @@ function withDates(report: RouteReport, known: DatedReport | undefined, now: str
 	const isOutage = report.State === "down" && before?.Cause !== "certificate";
 	const continues = before?.State === report.State && (isOutage || before.Cause === report.Cause);
 	const lasting = continues ? before.Since : undefined;
+	// Use the earlier of the two times. ISO timestamps sort chronologically.
 	const [Since] = report.State === "ok" ? [] : [report.Since ?? now, lasting ?? now].sort();
 
-	// A broken site may still return 404, so it takes many 4xx responses to show that the site works.
+	// A 2xx or 3xx response shows that the site works. A broken site may still return 404, so 4xx responses only count
+	// once there are many of them.
 	const { finished, failed, clientErrors } = trafficDelta(before?.Traffic ?? noTraffic, report.Traffic);
 	const mostSucceed = finished > 2 * failed;
 	const responses = failed > 0 && !mostSucceed ? 0 : (known?.responses ?? 0) + finished - failed;
-	const hasServed = mostSucceed && (finished - failed > clientErrors || responses >= inconclusiveResponsesMin);
+	const hasRealSuccess = finished - failed > clientErrors;
+	const hasServed = mostSucceed && (hasRealSuccess || responses >= inconclusiveResponsesMin);
 
 	const ServedAt = hasServed ? now : before?.ServedAt;
 	const dated = { ...report, ...(Since && { Since }), ...(ServedAt && { ServedAt }) };
-	return { given: report, dated, responses: hasServed ? 0 : responses };
+	return { original: report, dated, responses: hasServed ? 0 : responses };
 }
 
 /** Counts the requests that have finished between two readings. */

@@ -3,12 +3,13 @@ import type { RoutesConfig } from "../../config/index.ts";
 
 const sources = { file: "from your files", local: "from the local CA", acme: "from ACME" } as const;
 
+/** Describes the balancer's ports, for the log. */
 export function describePorts({ httpPort, httpsPort, http3, tcpPorts }: RoutesConfig): string {
 	const tcp = tcpPorts.length > 5 ? `${tcpPorts.length} ports` : tcpPorts.join(", ");
 	return `HTTP on port ${httpPort}, HTTPS${http3 ? " and HTTP/3" : ""} on ${httpsPort}${tcp && `, TCP on ${tcp}`}`;
 }
 
-/** Returns a line for each route and its certificate. Problems are left out, because the observer logs them. */
+/** Returns a log line for each route and its certificate. Problems are left out, because `RouteObserver` logs them. */
 export function routeLines(reports: readonly RouteReport[]): readonly string[] {
 	return reports
 		.filter(({ State, Address }) => State !== "refused" && Address !== "")

@@ -2,7 +2,11 @@ import { isPrivate } from "../routes/private-names.ts";
 import type { Route } from "../routes/types.ts";
 import type { LogLine } from "./log-line.ts";
 
-/** HAProxy's termination states. The first letter indicates who ended the request, and the second in which phase. */
+/**
+ * Explains HAProxy's termination states. The first letter indicates who ended the request (an uppercase S or C is an
+ * abort by the server or the client, and a lowercase one is a timeout), and the second in which phase. A one-letter key
+ * applies to all phases.
+ */
 const states: Readonly<Record<string, string>> = {
 	SC: "the instance refused the connection, or its TLS handshake failed",
 	sC: "the connection to the instance timed out",
@@ -28,16 +32,17 @@ const states: Readonly<Record<string, string>> = {
 };
 
 /**
- * Combinations of state and status that have a different meaning if the instance is reached through the balancer on its
- * machine.
+ * Combinations of termination state and status that have a different meaning if the instance runs on another machine,
+ * and is reached over the mTLS link through that machine's balancer.
  */
 const linkStates: Readonly<Record<string, string>> = {
-	"SC 503": "the balancer on the instance's machine refused the link",
-	"sC 503": "the link to the instance's machine timed out; check that port 8303 is open",
+	"SC 503": "the balancer on the instance's machine refused the mTLS link",
+	"sC 503": "the mTLS link to the instance's machine timed out; check that port 8303 is open",
 	"PH 503": "the balancer on the instance's machine could not connect to the instance",
-	"SH 502": "the link or the application closed the connection without a response",
+	"SH 502": "the mTLS link or the application closed the connection without a response",
 };
 
+/** Explains the values that the template's rules put in `LogLine.rule`. `login` stands for forward auth. */
 const rules: Readonly<Record<string, string>> = {
 	banned: "the client is banned (disco routes bans)",
 	link: "the application closed the connection without a valid response",
@@ -60,23 +65,34 @@ export function describeCause(line: LogLine, route: Route | undefined): string {
 	if (rule.startsWith("grpc-")) return `the application returned the gRPC status ${rule.slice("grpc-".length)}`;
 	if (rule !== "") return rules[rule] ?? `refused by the rule ${rule}`;
 
-	if (line.scheme === "https" && line.method === "" && status === 0)
+	const endedBeforeRequest = line.scheme === "https" && line.method === "" && status === 0;
+	if (endedBeforeRequest)
 		return "the TLS handshake failed: no certificate matches the name, or the client rejected the certificate, disconnected or does not speak TLS";
-	if (backend === "forbidden" || (backend === "closed" && line.isInside && route?.isAvailable !== false))
-		return "not in ROUTE_CALLERS";
+
+	// The built-in template sends requests that it does not forward to these backends. `closed` is the one for TCP
+	// connections, so if an internal name ends up there although its route is available, the caller was not allowed.
+	const isCallerRejected = backend === "closed" && line.isInside && route?.isAvailable !== false;
+	if (backend === "forbidden" || isCallerRejected) return "not in ROUTE_CALLERS";
 	if (backend === "unknown") return noRoute;
 	if (backend === "unavailable" || backend === "closed")
 		return route === undefined ? noRoute : "the route is not available; run disco routes to see why";
+
+	// `PR` means that HAProxy has denied the request, and `L` that it has sent a response of its own.
 	if (termination === "PR" || (termination.startsWith("L") && status >= 400)) return describeRefusal(line, route);
 
+	// `hold` is the placeholder server at which requests wait while a route has no instance.
 	if (server === "hold" || (server === "" && termination === "SC"))
 		return "the route has no instance that is healthy and accepts connections";
-	const linkCause = /\.link-[0-9a-f]{16}\./.test(server) ? linkStates[`${termination} ${status || 503}`] : undefined;
+
+	const isBehindLink = /\.link-[0-9a-f]{16}\./.test(server);
+	const linkCause = isBehindLink ? linkStates[`${termination} ${status || 503}`] : undefined;
 	if (linkCause !== undefined) return linkCause;
 
-	// These are not failures: clients may close streams and downloads at any time, and either side may close a WebSocket.
-	if (/^(?:--|L.|[Cc][DL])$/.test(termination) || status === 101)
-		return status >= 500 ? "the application itself returned this status" : "";
+	// Besides `--` and HAProxy's own responses, two more endings are normal: clients may close streams and downloads at
+	// any time, and either side may close a WebSocket (status 101).
+	const hasEndedNormally = /^(?:--|L.|[Cc][DL])$/.test(termination) || status === 101;
+	if (hasEndedNormally) return status >= 500 ? "the application itself returned this status" : "";
+
 	return (
 		states[termination] ??
 		states[termination.charAt(0)] ??
@@ -84,7 +100,10 @@ export function describeCause(line: LogLine, route: Route | undefined): string {
 	);
 }
 
-/** Infers which option rejected a request from the status, because each option uses its own. */
+/**
+ * Explains why the balancer itself rejected a request. Each route option rejects with a different status, so the status
+ * and the route's options identify the cause.
+ */
 function describeRefusal({ status, isOutsider, backend, method, scheme }: LogLine, route: Route | undefined): string {
 	if (method === "" && scheme !== "tcp") return "the request is not valid HTTP, or its headers are too large";
 	if (backend === "server_names") return "the client did not begin with a TLS handshake";
@@ -93,7 +112,7 @@ function describeRefusal({ status, isOutsider, backend, method, scheme }: LogLin
 		return "the name is private, and the client is not in a private network";
 
 	const { auth, except, leftToOthers, bodyMax, limit, use } = route?.options ?? {};
-	const reasons: readonly (readonly [number, unknown, string])[] = [
+	const reasons: readonly (readonly [status: number, option: unknown, text: string])[] = [
 		[400, true, "the host or the path is malformed or ambiguous"],
 		[401, auth, "no valid user and password (ROUTE_AUTH)"],
 		[404, except, "the path is in ROUTE_EXCEPT"],
@@ -104,8 +123,6 @@ function describeRefusal({ status, isOutsider, backend, method, scheme }: LogLin
 		[503, auth ?? use, "a user list or a partial is missing or invalid; run disco routes to see which"],
 	];
 
-	return (
-		reasons.find(([own, option]) => own === status && option !== undefined)?.[2] ??
-		"refused by a partial or by your template"
-	);
+	const [, , text] = reasons.find(([optionStatus, option]) => optionStatus === status && option !== undefined) ?? [];
+	return text ?? "refused by a partial or by your template";
 }

@@ -8,6 +8,7 @@ import type { Route } from "../routes/types.ts";
 import { describeCause } from "./causes.ts";
 import type { LogLine } from "./log-line.ts";
 
+/** One request in this balancer's part of `disco routes log`. */
 export type OwnRequest = BalancerLog["Requests"][number];
 
 /** Turns a log line into a request record, adding the route, the instance and the cause. */
@@ -22,6 +23,7 @@ export function describeRequest(line: LogLine, snapshot: Snapshot | undefined): 
 		Status: line.status,
 		DurationMs: line.durationMs,
 		Route: route === undefined ? "" : routeAddressText(route.address),
+		// A service that is served by its name has no route, and its backend is called `SERVICE_backend`.
 		Service: route?.service ?? /^(.+)_backend$/.exec(line.backend)?.[1] ?? "",
 		Instance: instanceLabel(line.server, route),
 		Termination: line.termination,
@@ -39,31 +41,39 @@ function findRoute(
 ): Route | undefined {
 	const number = backendNumber(backend);
 	if (number !== undefined) return backends.get(number)?.route;
+
+	// Requests for an unknown address, and for a service that is served by its name, have no route.
 	if (backend === "unknown" || backend.endsWith("_backend")) return undefined;
 
 	if (isInside || backend === "forbidden") {
-		// Several projects may use the same address. In that case, it is unknown which one the client meant.
+		// This is a request for an internal name. Several Compose projects may use the same one, in which case it is
+		// unknown which route the client meant.
 		const candidates = [...routes.values()].filter(
 			({ address }) => address.scope !== undefined && address.port === port && (isInside || address.host === host),
 		);
 		return candidates.length === 1 ? candidates[0] : undefined;
 	}
 
+	// A plain HTTP request can also belong to an HTTPS route, which redirects it.
 	if (scheme !== "tcp")
 		return matchRoute(
 			routes,
 			{ host, port, path: lookupPath(path) },
 			scheme === "http" ? ["http", "https"] : ["https"],
 		);
+
 	return (
 		matchRoute(routes, { host: "", port, path: "" }, ["tcp"]) ?? matchRoute(routes, { host, port, path: "" }, ["tls"])
 	);
 }
 
+/** Returns the name of the instance behind an HAProxy server, or an empty string if the request reached no instance. */
 function instanceLabel(server: string, route: Route | undefined): string {
 	if (server === "" || server === "hold" || server.startsWith("<")) return "";
 	const instance = route?.claims.find((claim) => server.endsWith(serverSuffix(claim.instance)))?.instance;
-	// The instance may have left the catalog already.
+
+	// If the instance has already left the catalog, use the server's name without the suffixes that the balancer has
+	// added.
 	if (instance === undefined) return server.replace(/(?:\.link-[0-9a-f]{16}|\.checked\d*)?\.[0-9a-f]{8}$/, "");
 	return shortInstanceName(instance);
 }

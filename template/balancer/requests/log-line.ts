@@ -1,7 +1,8 @@
-/** The record that requests.ctmpl makes HAProxy send. */
+/** The record that HAProxy logs for a request. Its format is defined in requests.ctmpl. */
 export interface LogLine {
 	readonly time: string;
 	readonly client: string;
+	/** HAProxy's two-letter termination state, such as `--` for a normal end. */
 	readonly termination: string;
 	readonly backend: string;
 	readonly server: string;
@@ -11,7 +12,7 @@ export interface LogLine {
 	readonly rule: string;
 	/** Whether a client outside the private networks requested a private name. */
 	readonly isOutsider: boolean;
-	/** Whether it is a connection to `tcp://NAME.internal`. */
+	/** Whether it is a connection to an internal name, `tcp://NAME.internal`. */
 	readonly isInside: boolean;
 	readonly status: number;
 	readonly durationMs: number;
@@ -28,16 +29,25 @@ export interface LogLine {
 const pathLengthMax = 200;
 const methodLengthMax = 20;
 
-/** Parses a request record. Returns undefined for other lines, such as HAProxy's notices. */
+/**
+ * Parses a request record. Returns undefined for other lines, such as HAProxy's notices.
+ *
+ * The record is the structured data of a syslog line (RFC 5424): `[disco r="FIELDS" open="COUNT"]`. The fields are
+ * separated by spaces, and `-` stands for an empty one. Their positions are: 0 client, 1 termination state, 2 backend,
+ * 3 server, 4 banned, 5 rule, 6 outsider, 7 status, 8 duration, 9 host in hex, 10 scheme, 11 method, 12 path. For a TCP
+ * connection, 11 is the frontend and 12 the port.
+ */
 export function parseLogLine(line: string): LogLine | undefined {
 	const [, time = "", record = "", open = 0] =
 		/^<\d+>1 (\S+) \S+ \S+ \S+ \S+ \[disco r="((?:[^"\\]|\\.)*)(?:" open="(\d+))?/.exec(line) ?? [];
-	const fields = record.split(" ").map((field) => (/^(?:-|<BADREQ>|<NOSRV>)$/.test(field) ? "" : field));
+	const fields = record.split(" ").map((text) => (/^(?:-|<BADREQ>|<NOSRV>)$/.test(text) ? "" : text));
 	if (fields.length < 12 || Number.isNaN(Date.parse(time))) return undefined;
 
 	const at = (position: number) => fields[position] ?? "";
 	const count = (position: number) => Math.max(Number(at(position)) || 0, 0);
 	const isConnection = at(10) === "tcp";
+
+	// Drop the query string, undo HAProxy's backslash escapes, and turn its `#XX` escapes into `%XX`.
 	const path = isConnection
 		? ""
 		: at(12)

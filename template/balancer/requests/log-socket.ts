@@ -9,8 +9,12 @@ import type { Logger } from "../../../lib/log/index.ts";
 /** Limits the CPU time that a flood of failing requests can cost the balancer. The newest lines are kept. */
 const linesPerSecondMax = 2_000;
 const lineLengthMax = 4_096;
-/** After a small read, the socket is paused briefly, so that a flood arrives in fewer, larger chunks. */
-const [smallBytes, gatherMs] = [32_768, 5];
+/**
+ * After a read of less than `smallReadBytes`, the socket is paused for `gatherMs`, so that a flood arrives in fewer,
+ * larger chunks.
+ */
+const smallReadBytes = 32_768;
+const gatherMs = 5;
 
 interface Options {
 	readonly path: string;
@@ -25,12 +29,17 @@ interface Options {
 	readonly onConnections?: () => void;
 }
 
-/** The socket to which HAProxy's processes send their log lines. Two balancers may share its directory for a while. */
+/**
+ * The Unix socket to which HAProxy's processes send their log lines. While one balancer takes over from another, both
+ * use the same socket path.
+ */
 export class LogSocket {
 	readonly #options: Options;
 	readonly #connections = new Set<Socket>();
 	#server: Server | undefined;
+	/** Identifies the socket file that this balancer created, to detect when another balancer has replaced it. */
 	#inode: number | undefined;
+	/** The lines that the rate limit has held back. */
 	#waiting: string[] = [];
 	#nextDelivery: Timer | undefined;
 
@@ -47,13 +56,15 @@ export class LogSocket {
 		if (this.#inode !== undefined && statSync(path, { throwIfNoEntry: false })?.ino === this.#inode) return;
 
 		this.#server?.close();
-		// Listen on a temporary path, because closing a server removes its path, which by then may be a successor's socket.
+		// Listen on a temporary path and rename it afterwards. Closing a server removes the path that it listened on, and
+		// by then the real path may belong to the next balancer.
 		const temporary = join(dirname(path), `${id}.sock`);
 		this.#server = createServer((socket) => this.#read(socket));
 		this.#server.on("error", (error) => this.#options.log.debug(`routes: request log: ${error.message}`));
 		await once(this.#server.listen(temporary), "listening");
 
-		// HAProxy connects as another user. The parent directory of its jail keeps all other users out.
+		// HAProxy runs as another user, so the socket must be writable for everyone. Other users still cannot reach it,
+		// because the permissions of the directory above HAProxy's chroot keep them out.
 		chmodSync(temporary, 0o666);
 		this.#inode = statSync(temporary).ino;
 		renameSync(temporary, path);
@@ -79,12 +90,13 @@ export class LogSocket {
 			this.#waiting = this.#waiting.concat(lines).slice(-loggedRequestsMax);
 			if (this.#nextDelivery === undefined) this.#deliver();
 
-			if (text.length >= smallBytes) return;
+			if (text.length >= smallReadBytes) return;
 			socket.pause();
 			clock.after(gatherMs, () => socket.resume());
 		});
 	}
 
+	/** Delivers the waiting lines, and then pauses long enough to stay within `linesPerSecondMax`. */
 	#deliver(): void {
 		const { clock, onLine } = this.#options;
 		const lines = this.#waiting.splice(0);

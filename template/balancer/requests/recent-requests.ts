@@ -6,10 +6,11 @@ import type { OwnRequest } from "./describe.ts";
 const responseBytesMax = 900_000;
 
 interface Entry {
+	/** A sequence number, which clients use to continue where their last response ended. */
 	readonly number: number;
 	/**
-	 * The request is stored as JSON, because substrings would keep the whole log line in memory, including its query
-	 * string.
+	 * The request is stored as JSON. Its fields are substrings of the log line, so storing them directly would keep the
+	 * whole line in memory, including its query string.
 	 */
 	readonly json: string;
 }
@@ -31,7 +32,7 @@ export class RecentRequests {
 		if (list.length > loggedRequestsMax) this.#lost = Math.max(this.#lost, list.shift()?.number ?? 0);
 	}
 
-	/** Records that lines were dropped. */
+	/** Records that log lines were dropped, so that the next response reports a gap. */
 	missed(): void {
 		this.#lost = ++this.#last;
 	}
@@ -40,7 +41,10 @@ export class RecentRequests {
 		this.#lost = Math.max(this.#lost, this.#successful.splice(0).at(-1)?.number ?? 0);
 	}
 
-	/** Returns the newest requests that match. Error: `ROUTE_INVALID`. */
+	/**
+	 * Returns the newest requests that match the query, oldest first. `After` is the sequence number at which a client's
+	 * previous response ended, or -1 for its first query. Error: `ROUTE_INVALID`.
+	 */
 	select({
 		Address,
 		Route,
@@ -50,15 +54,16 @@ export class RecentRequests {
 	}: BalancerQuestion): Pick<BalancerLog, "Requests" | "Last" | "HasGap"> {
 		const continues = After >= 0;
 		const isAtAddress = addressMatcher(Address);
-		const entries = [...this.#failed, ...(Follow && continues ? this.#successful : [])].filter(
-			({ number }) => number > After,
-		);
+		const includesSuccessful = Follow && continues;
+		const candidates = [...this.#failed, ...(includesSuccessful ? this.#successful : [])];
+		const entries = candidates.filter(({ number }) => number > After);
 
 		const found: OwnRequest[] = [];
 		let [bytes, isTruncated] = [0, false];
 		for (const { json } of entries.sort((a, b) => b.number - a.number)) {
 			const request = JSON.parse(json) as OwnRequest;
 			if (!isAtAddress(request) || (Route !== "" && request.Route !== Route)) continue;
+
 			bytes += Buffer.byteLength(json);
 			isTruncated = found.length >= Limit || bytes > responseBytesMax;
 			if (isTruncated) break;

@@ -19,11 +19,12 @@ import { LogSocket } from "./log-socket.ts";
 import { RecentRequests } from "./recent-requests.ts";
 import { detectSymptom } from "./symptoms.ts";
 
-/** Successful requests are logged for this long after the last question from a client that follows the log. */
+/** Successful requests are logged for this long after the last query from a client that follows the log. */
 const followMs = 6_000;
 const tickMs = 500;
 const socketPoll = { activeMs: tickMs, idleMs: 6_000 };
-const idleMs = 100;
+/** The pause after a long poll that returned early without a query, which prevents a busy loop. */
+const emptyPollPauseMs = 100;
 /** The pause after a rejected call doubles up to this limit, because the agent logs each rejection. */
 const refusedMsMax = 30_000;
 const turnTimeoutMs = 15_000;
@@ -40,13 +41,13 @@ interface Dependencies {
 	readonly snapshot: () => Snapshot | undefined;
 	readonly traffic: TrafficWatch;
 	readonly reachability: Reachability;
-	/** Returns whether the template contains the lines for the request log, and those for bans. */
+	/** Returns whether the template in use supports the request log, and whether it supports bans. */
 	readonly abilities: () => Pick<BalancerLog, "Logs" | "Bans">;
 }
 
 /**
- * Stores the requests that HAProxy logs, and responds to questions from `disco routes log`, which arrive through the
- * leader.
+ * Stores the requests that HAProxy logs, and responds to the queries of `disco routes log` and to traffic queries. The
+ * balancer has no port for these queries. Instead, it long-polls the leader, which relays them.
  */
 export class RequestLog {
 	readonly #config: RoutesConfig;
@@ -70,7 +71,8 @@ export class RequestLog {
 			path,
 			id: this.#id,
 			onLine: (line) => this.#handleLine(line),
-			// This is the first sign that HAProxy has exited, or that another program has reloaded it.
+			// A change in the socket's connections is the first sign that HAProxy has exited, or that another program has
+			// reloaded it, so wake the balancer up.
 			onConnections: () => deps.activity.notify(),
 			onMissed: () => this.#recent.missed(),
 		});
@@ -88,6 +90,7 @@ export class RequestLog {
 	#handleLine(text: string): void {
 		const line = parseLogLine(text);
 		if (line === undefined) {
+			// HAProxy sends this notice when its log buffer has overflowed.
 			if (/ \d+ events? dropped$/.test(text)) this.#recent.missed();
 			return;
 		}
@@ -97,6 +100,7 @@ export class RequestLog {
 		if (request.Cause !== "" || this.#isFollowed) this.#recent.add(request);
 	}
 
+	/** Keeps the log socket open, and keeps HAProxy's logging in step with whether a client is following the log. */
 	async #listen(): Promise<void> {
 		const { driver, activity, log, signal } = this.#deps;
 		if (driver === undefined) return;
@@ -113,6 +117,10 @@ export class RequestLog {
 		this.#socket.close();
 	}
 
+	/**
+	 * Makes HAProxy log all requests while a client follows the log, and only the failed ones otherwise. The setting
+	 * belongs to one HAProxy process, so it is sent again after a reload.
+	 */
 	async #setFollowing(): Promise<void> {
 		const { driver, log } = this.#deps;
 		const wanted = this.#isFollowed ? driver?.status().process?.pid : undefined;
@@ -126,11 +134,12 @@ export class RequestLog {
 			this.#followedPid = wanted;
 		} catch (error) {
 			if (!(error instanceof DiscoError)) throw error;
-			// The driver already warns if HAProxy does not reply, and the next tick retries.
+			// The driver already warns if HAProxy does not reply, and the next poll retries.
 			log.debug(`routes: request log: ${error.message}`);
 		}
 	}
 
+	/** Long-polls the leader. Each call delivers the response to the previous query, and waits for the next query. */
 	async #serveQuestions(): Promise<void> {
 		const { client, clock, log, signal } = this.#deps;
 		const idle: BalancerTurn = { Balancer: this.#id };
@@ -142,12 +151,15 @@ export class RequestLog {
 				const question = await client.consumers.balancerTurn(turn, { signal, timeoutMs: turnTimeoutMs });
 				turn = question === null ? idle : { ...idle, Question: question.ID, Log: await this.#respond(question) };
 				refusals.reset();
-				// An agent that is stopping returns immediately instead of waiting for a question.
-				if (question === null && clock.monotonicMs() - askedMs < tickMs) await pause(idleMs, clock, signal);
+
+				// An agent that is stopping returns immediately instead of waiting for a query.
+				if (question === null && clock.monotonicMs() - askedMs < tickMs) await pause(emptyPollPauseMs, clock, signal);
 			} catch (error) {
-				// Consul and older agents lack this endpoint. Debug level is enough, because readers see which balancers do not
-				// respond.
+				// Consul and older agents lack this endpoint. Debug level is enough, because `disco routes log` shows which
+				// balancers do not respond.
 				log.debug(`routes: failed to serve the request log: ${errorMessage(error)}`);
+
+				// An error about the leader is temporary, so it is retried without backoff.
 				const isRefused = error instanceof HttpStatusError && !/leader/i.test(error.message);
 				turn = idle;
 				if (!isRefused) refusals.reset();
@@ -176,7 +188,7 @@ export class RequestLog {
 		const masterSocket = routePaths(this.#config.dataDir).master;
 		return handleTrafficQuestion(question, { traffic, reachability, snapshot: snapshot(), masterSocket, clock }).catch(
 			(error: unknown) => {
-				// The reader is told that this balancer's traffic is unknown.
+				// Without `Traffic` in the response, the client reports this balancer's traffic as unknown.
 				log.debug(`routes: failed to read the traffic: ${errorMessage(error)}`);
 				return undefined;
 			},

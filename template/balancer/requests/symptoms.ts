@@ -4,14 +4,24 @@ import type { LogLine } from "./log-line.ts";
 /** A client that disconnects sooner than this has probably just clicked another link. */
 const abandonedAfterMs = 1_000;
 
-/** Classifies a failed request. Returns undefined for a success, a rejection, or a failure caused by the client. */
+/**
+ * Classifies a failed request. Returns undefined for a success, for a request that the balancer rejected on purpose,
+ * and for a failure caused by the client.
+ *
+ * In HAProxy's termination state, the first letter says who ended the request: the client (C), the server (S) or
+ * HAProxy (P), in lowercase for a timeout. The second gives the phase: request (R), queue (Q), connect (C), response
+ * headers (H) or data (D).
+ */
 export function detectSymptom({ termination, status, server, rule, method, durationMs }: LogLine): Symptom | undefined {
 	const hasWaited = durationMs >= abandonedAfterMs;
+
+	// The request has ended during forward auth.
 	if (rule === "login") return status >= 500 || (termination === "CR" && hasWaited) ? "login-failed" : undefined;
 
 	const hasLeft = /^C[CHQ]$/.test(termination);
-	if (server === "hold" || (server === "" && termination === "SC"))
-		return hasLeft && !hasWaited ? undefined : "hold-expired";
+	// `hold` is the placeholder server at which requests wait while a route has no instance.
+	const foundNoInstance = server === "hold" || (server === "" && termination === "SC");
+	if (foundNoInstance) return hasLeft && !hasWaited ? undefined : "hold-expired";
 	if (server === "") return undefined;
 
 	if (hasLeft) return hasWaited ? "abandoned" : undefined;
@@ -19,8 +29,8 @@ export function detectSymptom({ termination, status, server, rule, method, durat
 	if (status >= 500 || /^(?:[Ss][CH]|PH)$/.test(termination)) return "failed";
 	if (status < 200 || status >= 400) return undefined;
 
-	// HAProxy reports the same state for a complete response that leaves the request body unread, so truncation is
-	// certain only for a GET.
+	// The status indicates a success, but the response may have been cut off. HAProxy also reports `SD` for a complete
+	// response that leaves the request body unread, so truncation is certain only for a GET.
 	const isTruncated = termination === "SD" && method === "GET";
 	return isTruncated || rule.startsWith("grpc-") ? "failed-late" : undefined;
 }

@@ -2,7 +2,10 @@ import { optionsIn, worksWithNginx } from "../options/list.ts";
 import type { Claim } from "./labels.ts";
 import type { RouteRecords, RouteSettings } from "./types.ts";
 
-/** Adds a problem to the claim if it needs something that this balancer does not have. */
+/**
+ * Checks whether a claim (an instance's request to serve an address) can be served by this balancer. Returns the claim
+ * with a `problem` if it needs something that is missing, and unchanged otherwise.
+ */
 export function checkClaim(claim: Claim, users: RouteRecords["users"], settings: RouteSettings): Claim {
 	const problem = claim.problem === undefined ? findUnmetRequirement(claim, users, settings) : undefined;
 	return problem === undefined ? claim : { ...claim, problem };
@@ -16,10 +19,12 @@ function findUnmetRequirement(
 	const used = optionsIn(options);
 	if (used.length === 0 && address?.scheme.startsWith("http")) return undefined;
 
+	// Some options only work together with another one, which `needs` names.
 	const orphan = used.find(({ needs }) => needs !== undefined && !used.some(({ label }) => label === needs));
 	if (orphan !== undefined) return `ROUTE_${orphan.label} is set, but ROUTE_${orphan.needs} is missing`;
 
 	const misplaced = address?.scheme.startsWith("http") ? undefined : used.find(({ worksWithTcp }) => !worksWithTcp);
+	// Option sets have been resolved by now, so a name that is still in `ROUTE_USE` is either a partial or unknown.
 	if (misplaced?.key === "use")
 		return `there is no set named ${options.use?.[0]}, and partials do not work with ${address?.scheme}://`;
 	if (misplaced !== undefined) return `ROUTE_${misplaced.label} does not work with ${address?.scheme}://`;
@@ -33,6 +38,7 @@ function findUnmetRequirement(
 
 	if (address?.scheme === "tcp" && address.host === "" && !tcpPorts.includes(address.port))
 		return `port ${address.port} is not among the balancer's -tcp-ports`;
+
 	return used.flatMap(
 		({ key, unmetRequirement }) => unmetRequirement?.(options[key], { users, partials, kind }) ?? [],
 	)[0];

@@ -1,5 +1,6 @@
 /**
- * Decides which containers may get requests, based on the records of `disco deploy` (docs/internals/deploy.md). Pure.
+ * Decides which containers may get requests, based on the records of `disco deploy` (docs/internals/deploy.md). Nothing
+ * in this file does I/O.
  */
 import type { Gates } from "../../../lib/catalog/deployments.ts";
 
@@ -7,10 +8,15 @@ import type { Gates } from "../../../lib/catalog/deployments.ts";
 export interface Gate {
 	/** The group is the same for all versions of a service, on all hosts. */
 	readonly Group: string;
+	/**
+	 * - `serves`: it belongs to the version that should get the requests.
+	 * - `waits`: it belongs to the other version, and is on standby.
+	 * - `held`: `disco deploy` is holding its requests back.
+	 */
 	readonly Role: "serves" | "waits" | "held";
 }
 
-/** Looks containers up in the gates of all projects. */
+/** Looks containers up in the deployment records of all projects. All keys have the form `NAME@NODE`. */
 export class GateIndex {
 	readonly #groups = new Map<string, string>();
 	readonly #serving = new Set<string>();
@@ -34,6 +40,7 @@ export class GateIndex {
 	/** Returns undefined for a container that is not part of a deployment. */
 	gate(container: string, node: string): Gate | undefined {
 		const own = normalize(`${container}@${node}`);
+		// A name in a record also matches the numbered containers `NAME-1`, `NAME-2` and so on.
 		const unnumbered = own.replace(/-\d+@/, "@");
 		const Group = this.#groups.get(own) ?? this.#groups.get(unnumbered);
 
@@ -42,14 +49,18 @@ export class GateIndex {
 		return { Group, Role: this.#serving.has(`${container}@${node}`) ? "serves" : "waits" };
 	}
 
+	/**
+	 * Returns whether `disco deploy` has seen the container's health command pass, even if Docker still says `starting`.
+	 */
 	isHealthy(container: string, node: string): boolean {
 		return this.#healthy.has(`${container}@${node}`);
 	}
 }
 
 /**
- * Returns a predicate for the containers of a route that must get no requests. A waiting container is used as soon as
- * no serving container is usable, so that a record left behind by a killed command cannot keep a site down.
+ * Returns a predicate for the containers of a route that must get no requests. `usable` has the gates of the route's
+ * working containers. A waiting container is used as soon as no serving container of its group is usable, so that a
+ * record left behind by a killed `disco deploy` cannot keep a site down.
  */
 export function standbyPredicate(usable: readonly (Gate | undefined)[]): (gate: Gate | undefined) => boolean {
 	const served = new Set(usable.flatMap((gate) => (gate?.Role === "serves" ? gate.Group : [])));
@@ -57,7 +68,10 @@ export function standbyPredicate(usable: readonly (Gate | undefined)[]): (gate: 
 	return (gate) => gate?.Role === "held" || (gate?.Role === "waits" && served.has(gate.Group));
 }
 
-/** With `--compatibility`, Compose separates the parts of a name with underscores. */
+/**
+ * Replaces the underscores in the container part of `NAME@NODE` with hyphens, because Compose uses underscores as
+ * separators when it runs with `--compatibility`.
+ */
 function normalize(name: string): string {
 	return name.replace(/^[^@]*/, (container) => container.replaceAll("_", "-"));
 }

@@ -3,16 +3,20 @@ import type { RouteLabels } from "../options/parse.ts";
 
 const fabioPrefix = "urlprefix-";
 
-/** fabio's weights are fractions of 1. */
+/** fabio's weights are fractions of 1, and are multiplied by this factor to get a `ROUTE_WEIGHT`. */
 const shareFactor = 100;
 
-/** Translates fabio's tags, such as `urlprefix-example.com/api strip=/api`. */
+/**
+ * Translates the routing tags of the fabio load balancer, such as `urlprefix-example.com/api strip=/api`, into route
+ * labels.
+ */
 export function fabioLabels(tags: readonly string[]): readonly RouteLabels[] {
 	return tags.filter((tag) => tag.trim().startsWith(fabioPrefix)).map(translateTag);
 }
 
 function translateTag(tag: string): RouteLabels {
 	const [target = "", ...words] = tag.trim().slice(fabioPrefix.length).split(/\s+/);
+	// Each word is an option of the form `NAME=VALUE` or `NAME`.
 	const given = new Map(words.map((word) => [word.replace(/=.*/, ""), word.replace(/^[^=]*=?/, "")]));
 	const protocol = given.get("proto") ?? "http";
 
@@ -36,6 +40,7 @@ function translateOption(name: string, value: string, path: string): [string, st
 
 	switch (name) {
 		case "strip":
+			// Only stripping the route's whole path can be expressed as a rewrite.
 			return withoutSlash(value) === withoutSlash(path) ? ["rewrite", "/"] : undefined;
 		case "weight":
 			return /^(?:0?\.\d+|1(?:\.0*)?)$/.test(value)

@@ -13,27 +13,35 @@ export interface RouteInstance
 	/** The name of the first check that is not passing; empty if all are passing. */
 	readonly Failing: string;
 	/**
-	 * Its agent is waiting for the registrator to confirm it. `Status` ignores that check, because `trusted` may have
-	 * better information.
+	 * Set while its agent is waiting for the registrator to confirm that the container still has this address. `Status`
+	 * ignores the check that signals this, because `applyAddressTrust` may be able to confirm the address in another way.
 	 */
 	readonly IsUnconfirmed?: true;
-	/** `disco deploy` is about to stop it, so that even sticky sessions must move. */
+	/** Set if `disco deploy` is about to stop it, in which case even sticky sessions must move to another instance. */
 	readonly IsReplaced?: true;
 	/** Its role in a deployment. */
 	readonly Gate?: Gate;
-	/** The result of its other checks. Set while Docker's health check reports `starting`. */
+	/**
+	 * Set while Docker's health check reports `starting`. It holds the status that the instance has without that check.
+	 */
 	readonly OnceStarted?: Pick<RouteInstance, "Status" | "Failing">;
-	/** `disco deploy` has seen its health command pass, so `starting` does not count. */
+	/** Set if `disco deploy` has seen its health command pass, so Docker's `starting` status is ignored. */
 	readonly HasStarted?: true;
-	/** The result of its other checks. Set while gossip considers its agent failed. */
+	/**
+	 * Set while gossip considers its agent failed. It holds the status that the instance has without the `serfHealth`
+	 * check.
+	 */
 	readonly WithoutAgent?: Pick<RouteInstance, "Status" | "Failing">;
 	/** Set only for containers, and only on a balancer with an mTLS link. */
 	readonly Link?: InstanceLink;
 }
 
 /**
- * How this balancer reaches a container. If the link to the container's machine is down, it uses the published port, or
- * cannot reach it at all.
+ * How this balancer reaches a container:
+ * - `local`: it runs on this machine.
+ * - `linked`: through the mTLS link to the balancer on its machine.
+ * - `published`: through its published port, because no mTLS link to its machine is available.
+ * - `down`: not at all, because there is no mTLS link, and it has no published port or its machine requires TLS.
  */
 export type InstanceLink =
 	| { readonly way: "local" | "published" | "down" }
@@ -49,9 +57,15 @@ function summarizeChecks(checks: ServiceEntry["Checks"]): Pick<RouteInstance, "S
 	return { Status: worstStatus(checks), Failing: checks.find(({ Status }) => Status !== "passing")?.Name ?? "" };
 }
 
-export function routeInstance({ Node: node, Service: service, Checks: all }: ServiceEntry): RouteInstance {
-	const checks = all.filter(({ CheckID }) => !CheckID.startsWith(unconfirmedPrefix));
+/** Converts an entry from the health API into a `RouteInstance`. */
+export function routeInstance({ Node: node, Service: service, Checks: allChecks }: ServiceEntry): RouteInstance {
+	const checks = allChecks.filter(({ CheckID }) => !CheckID.startsWith(unconfirmedPrefix));
 	const withoutAgentFailure = checks.filter(({ CheckID, Status }) => CheckID !== "serfHealth" || Status === "passing");
+
+	const isUnconfirmed = checks.length < allChecks.length;
+	const hasAgentFailed = withoutAgentFailure.length < checks.length;
+	const isStarting = checks.some(isStartingCheck);
+	const isReplaced = checks.some(({ Notes }) => Notes === replacementReason);
 
 	return {
 		Node: node.Node,
@@ -65,17 +79,16 @@ export function routeInstance({ Node: node, Service: service, Checks: all }: Ser
 		Meta: service.Meta ?? {},
 		CreateIndex: service.CreateIndex,
 		ModifyIndex: service.ModifyIndex,
-		...(withoutAgentFailure.length < checks.length && { WithoutAgent: summarizeChecks(withoutAgentFailure) }),
-		...(checks.some(isStartingCheck) && {
-			OnceStarted: summarizeChecks(checks.filter((each) => !isStartingCheck(each))),
-		}),
-		...(checks.some(({ Notes }) => Notes === replacementReason) && { IsReplaced: true }),
-		...(checks.length < all.length && { IsUnconfirmed: true }),
+		...(hasAgentFailed && { WithoutAgent: summarizeChecks(withoutAgentFailure) }),
+		...(isStarting && { OnceStarted: summarizeChecks(checks.filter((each) => !isStartingCheck(each))) }),
+		...(isReplaced && { IsReplaced: true }),
+		...(isUnconfirmed && { IsUnconfirmed: true }),
 	};
 }
 
 /**
- * Returns `CONTAINER@NODE`, or `ID@NODE` outside Docker. This name survives restarts, updates and a new service name.
+ * Returns `CONTAINER@NODE`, or `ID@NODE` outside Docker. This name stays the same when the instance is restarted or
+ * updated, or its service is renamed.
  */
 export function instanceName({ Node, ID, Meta }: Pick<RouteInstance, "Node" | "ID" | "Meta">): string {
 	const container = Meta[containerKey]?.split(":").at(-1);

@@ -9,23 +9,23 @@ import { fabioLabels } from "./fabio.ts";
 import type { RouteInstance } from "./instance.ts";
 import { withWholePath } from "./traefik-origins.ts";
 
-/** An instance's request to serve one address. */
+/** An instance's request to serve one address. The route table later decides which claims become routes. */
 export interface Claim {
 	readonly instance: RouteInstance;
 	/** Undefined if the label contains no valid address. */
 	readonly address: RouteAddress | undefined;
 	readonly options: RouteOptions;
-	/** The sets and labels from which each option came; absent if no set applies. */
+	/** For each option, the option sets or label that it came from. Absent if no set applies. */
 	readonly origins?: ReadonlyMap<string, readonly string[]>;
-	/** The order of its middlewares in Traefik; see `orderMeta`. */
+	/** For a claim that was translated from Traefik, the order of its middlewares; see `orderMeta`. */
 	readonly order?: readonly string[];
-	/** Set for a host of `ROUTE_REDIRECT_FROM`. */
+	/** The target of the redirect, if this is the claim for one of the hosts in `ROUTE_REDIRECT_FROM`. */
 	readonly redirectTo?: RouteAddress;
 	/** Why the instance cannot serve the address. */
 	readonly problem?: string;
 	/** Whether the problem is that the host is reserved for other services. */
 	readonly isReserved?: true;
-	/** Lists labels that were not translated, but that do not disable the route. */
+	/** A remark that does not disable the route, such as a list of Traefik labels that could not be translated. */
 	readonly warning?: string;
 }
 
@@ -34,24 +34,31 @@ export function withWarning(claim: Claim, text: string): Claim {
 	return { ...claim, warning: claim.warning === undefined ? text : `${claim.warning}; ${text}` };
 }
 
-/** Turns an instance's labels into claims. */
+/**
+ * Turns an instance's labels into claims. The labels arrive as Meta keys: `route` lists addresses, and `route_OPTION`
+ * sets an option for them. Additional routes use `route_2`, `route_2_OPTION` and so on. An invalid label results in a
+ * claim with a `problem`.
+ */
 export function parseClaims(instance: RouteInstance, readsFabioTags: boolean): readonly Claim[] {
 	const routes = [...groupLabels(instance.Meta), ...(readsFabioTags ? fabioLabels(instance.Tags) : [])];
-	const claims = routes.map((labels) => {
+	const claimsByRoute = routes.map((labels) => {
 		const warning = instance.Meta[`warning_${labels.prefix}`];
 		const order = instance.Meta[orderMeta(labels.prefix)]?.split(",");
-		const own = routeClaims(instance, labels)
+		const claims = routeClaims(instance, labels)
 			.map((claim) => withWholePath(claim, labels.options.get("exact")))
 			.map((claim) => (order ? { ...claim, order } : claim));
-		return warning ? own.map((claim) => ({ ...claim, warning: showInvisible(warning) })) : own;
+		return warning ? claims.map((claim) => ({ ...claim, warning: showInvisible(warning) })) : claims;
 	});
 
 	// If a route with protective options has no valid address, it is unknown what they should protect. All routes of the
 	// instance are then disabled, because any of them may lead to the same content.
-	const addressProblem = claims
-		.flatMap((own, at) => (mayProtect(routes[at] as RouteLabels) ? own : []))
-		.find(({ address }) => address === undefined)?.problem;
-	return claims.flat().map((claim) => (addressProblem === undefined ? claim : { problem: addressProblem, ...claim }));
+	const protectiveClaims = claimsByRoute.flatMap((claims, at) => (mayProtect(routes[at] as RouteLabels) ? claims : []));
+	const addressProblem = protectiveClaims.find(({ address }) => address === undefined)?.problem;
+
+	// A claim that already has a problem keeps it, because the spread comes last.
+	return claimsByRoute
+		.flat()
+		.map((claim) => (addressProblem === undefined ? claim : { problem: addressProblem, ...claim }));
 }
 
 /** Groups the route labels in an instance's Meta by route. */
@@ -66,10 +73,12 @@ function groupLabels(meta: RouteInstance["Meta"]): readonly RouteLabels[] {
 		if (meant !== undefined)
 			labels.problem ??= `${showInvisible(key.toUpperCase())} is not a valid label; use ${meant}`;
 
+		// Keys ignore case and hyphens, so two different keys can set the same label.
 		const previous = name === undefined ? labels.addresses : labels.options.get(name);
 		if (previous !== undefined && previous !== value) labels.problem = `${key.toUpperCase()} is set twice`;
+
 		if (name === undefined) labels.addresses = value;
-		// The registrator uses this label to report why it could not translate another one.
+		// The registrator sets `route_problem` to report why it could not translate a label of another proxy.
 		else if (name === "problem") labels.problem = showInvisible(value) || `${key.toUpperCase()} is set`;
 		else labels.options.set(name, value);
 	}
@@ -87,6 +96,7 @@ function parseLabelKey(key: string): { prefix: string; name: string | undefined;
 	const [, prefix, name] = /^(route(?:_\d+)?)(?:_(.*))?$/.exec(text) ?? [];
 	if (prefix !== undefined) return { prefix, name };
 
+	// Look for a misspelled label. The number 53 is excluded, because `route53` refers to AWS Route 53.
 	const [found, number, rest] = /^routes?[\W_]*(\d+)?[\W_]*(.+)?$/.exec(text) ?? [];
 	const option = rest?.replaceAll(/\W/g, "_");
 	if (found === undefined || number === "53") return undefined;
@@ -94,16 +104,19 @@ function parseLabelKey(key: string): { prefix: string; name: string | undefined;
 	if (!isAlmostLabel) return undefined;
 
 	const meant = ["route", number, option].filter((part) => part !== undefined).join("_");
-	// A separate prefix keeps it apart from the correctly spelled route, which it must not change silently.
+	// The prefix differs from that of the correctly spelled route, so that the typo is reported separately and cannot
+	// silently change that route.
 	return { prefix: `routes${number ?? ""}`, name: option, meant: meant.toUpperCase() };
 }
 
+/** Returns a claim for each address of one route, followed by the claims for its redirects. */
 function routeClaims(instance: RouteInstance, labels: RouteLabels): readonly Claim[] {
 	const name = labels.prefix.toUpperCase();
 	const refused = (problem: string, address?: RouteAddress): Claim => ({ instance, address, options: {}, problem });
 	if (labels.addresses === undefined)
 		return [refused(labels.problem ?? `${name} is missing, but options are set for it`)];
 
+	// Here and below, a string is an error message instead of the parsed value.
 	const texts = attempt(() => parseList(labels.addresses ?? ""));
 	if (typeof texts === "string") return [refused(`${name}: ${texts}`)];
 	const options = labels.problem ?? attempt(() => parseOptions(labels));
@@ -118,6 +131,7 @@ function routeClaims(instance: RouteInstance, labels: RouteLabels): readonly Cla
 	return [...claims, ...redirectClaims(claims)];
 }
 
+/** Returns a claim for each host in `ROUTE_REDIRECT_FROM`. They all redirect to the route's first address. */
 function redirectClaims(claims: readonly Claim[]): readonly Claim[] {
 	const [{ instance, address, options }] = claims as [Claim];
 	if (address === undefined || options.redirectFrom === undefined) return [];
@@ -143,6 +157,10 @@ function connectionProblem({ scheme }: RouteAddress, { prefix, options }: RouteL
 	return name && `${`${prefix}_${name}`.toUpperCase()} does not work with ${scheme}://`;
 }
 
+/**
+ * Returns whether a route's labels may be meant to restrict access. Invalid labels and unknown options count, because
+ * their purpose is unknown.
+ */
 function mayProtect({ options, problem }: RouteLabels): boolean {
 	return problem !== undefined || [...options.keys()].map(optionNamed).some((option) => !option || option.refuses);
 }

@@ -1,6 +1,6 @@
 /**
  * In Traefik, a forward auth service sees the path as changed by earlier middlewares. In disco, forward auth always
- * runs first.
+ * runs before the path is changed. This file makes up for the difference in routes that were translated from Traefik.
  */
 import type { RouteAddress } from "../../../lib/routes/index.ts";
 import { isTranslated, orderMarks } from "../../../lib/routes/translated-routers.ts";
@@ -8,6 +8,7 @@ import type { RouteOptions } from "../options/list.ts";
 import { union } from "../options/values.ts";
 import type { Claim } from "./labels.ts";
 
+/** A sequence of middlewares, each expressed as route options. */
 type Steps = readonly RouteOptions[];
 
 const changesPath = ({ strip, rewrite }: RouteOptions) => (strip ?? rewrite) !== undefined;
@@ -26,6 +27,7 @@ export function withLoginOrder(
 	if (problem !== undefined || !isTranslated(instance.Meta) || !options.forwardAuth || !changesPath(options))
 		return claim;
 
+	// Collect the middlewares by name: one for each option set, plus those from the claim's own labels.
 	const { use = [], forwardAuth, ...rest } = own;
 	const parts = new Map<string, Steps>(use.map((name) => [name, optionsOf(name)]));
 	const sets = [...parts.values()].flat();
@@ -33,6 +35,8 @@ export function withLoginOrder(
 	if (changesPath(own)) parts.set(orderMarks.path, [rest]);
 
 	const isKnown = [...parts.keys()].every((name) => order.includes(name));
+	// If forward auth comes from a label and the path change from a set, or the other way around, only `order` can say
+	// which of them runs first.
 	const isMixed = sets.some((set) => (forwardAuth && changesPath(set)) || (set.forwardAuth && changesPath(own)));
 	if (isMixed && !isKnown)
 		return {
@@ -41,12 +45,15 @@ export function withLoginOrder(
 				"the order of its forward auth and its path rewrite is unknown; define both in labels, or both in a file",
 		};
 
-	const steps = [...defaults, ...(isKnown ? order : [...parts.keys()]).flatMap((name) => parts.get(name) ?? [])];
-	const at = steps.findIndex(changesPath);
+	// Only the forward auth services that come after the path change need an adjustment.
+	const names = isKnown ? order : [...parts.keys()];
+	const steps = [...defaults, ...names.flatMap((name) => parts.get(name) ?? [])];
+	const pathChangeAt = steps.findIndex(changesPath);
 	const forwardAuthIn = (some: Steps) => some.flatMap((step) => step.forwardAuth ?? []);
-	const later = forwardAuthIn(steps.slice(at + 1));
+	const later = forwardAuthIn(steps.slice(pathChangeAt + 1));
 	if (later.length === 0) return claim;
 
+	// A prefix can be stripped from the path that a forward auth service sees, but none can be added.
 	if (options.rewrite !== undefined && options.rewrite !== "/")
 		return {
 			...claim,
@@ -54,7 +61,9 @@ export function withLoginOrder(
 				"its forward auth service expects the path after addPrefix; put forward auth first, and adapt the service's rules",
 		};
 
+	// `without` lists the prefixes to strip from the path before it is sent to the service.
 	const without = options.strip?.join() ?? address.path;
-	const stripped = later.map((login) => (without === "" ? login : { ...login, without: login.without ?? without }));
-	return { ...claim, options: { ...options, forwardAuth: union(forwardAuthIn(steps.slice(0, at + 1)), stripped) } };
+	const stripped = later.map((auth) => (without === "" ? auth : { ...auth, without: auth.without ?? without }));
+	const earlier = forwardAuthIn(steps.slice(0, pathChangeAt + 1));
+	return { ...claim, options: { ...options, forwardAuth: union(earlier, stripped) } };
 }

@@ -3,7 +3,8 @@ import { type RouteAddress, wildcardForHost } from "../../../lib/routes/index.ts
 import { routeMapKey } from "./table.ts";
 
 /**
- * Returns a request's path as the lookup sees it: decoded, in lower case, and without parameters or repeated slashes.
+ * Returns a request's path as the lookup sees it: decoded, in lowercase, and without `.` segments, `;` parameters or
+ * repeated slashes.
  */
 export function lookupPath(path: string): string {
 	const decoded = path
@@ -25,6 +26,7 @@ export function matchRoute<Route>(
 	{ host, path, port }: Pick<RouteAddress, "host" | "path" | "port">,
 	schemes: readonly RouteAddress["scheme"][],
 ): Route | undefined {
+	// For `/a/b`, try the route for exactly that path, and then the prefixes `/a/b`, `/a` and the root.
 	const prefixes = [...`${path}/`.matchAll(/\//g)].map(({ index }) => ({ path: path.slice(0, index) }));
 	const paths = [{ path, wholePath: path }, ...prefixes.reverse()];
 

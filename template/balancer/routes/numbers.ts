@@ -1,7 +1,10 @@
 /** The number of extra backends, which new routes can take without a reload. */
 const spareBackends = 32;
 
-/** Assigns backend numbers. A key keeps its number, and a freed number is not reused until the next table. */
+/**
+ * Assigns the numbers of HAProxy's backends while one route table is built. A route's key keeps its number from the
+ * previous table. The number of a route that has just been removed is not reused until the next table.
+ */
 export class BackendNumbers {
 	readonly #previous: ReadonlyMap<string, number>;
 	readonly #taken: Set<number>;
@@ -14,16 +17,22 @@ export class BackendNumbers {
 		this.#count = count;
 	}
 
-	/** Returns the number for a key. Call it only once per key. */
-	of(key: string): number {
+	/**
+	 * Returns the key's previous number, or else the lowest free one. Call it only once per key, because a new number is
+	 * not remembered under its key.
+	 */
+	assign(key: string): number {
 		const kept = this.#previous.get(key);
 		if (kept !== undefined) return kept;
+
 		while (this.#taken.has(this.#next)) this.#next++;
 		this.#taken.add(this.#next);
 		return this.#next;
 	}
 
-	/** Returns the number of backends that the file needs. It changes only when the spare ones have run out. */
+	/**
+	 * Returns the number of backends that the configuration file needs. It changes only when the spare ones have run out.
+	 */
 	count(): number {
 		if (this.#count === 0 || this.#next > this.#count) this.#count = this.#taken.size + spareBackends;
 		return this.#count;

@@ -7,19 +7,26 @@ import { describePin } from "./primary.ts";
 import { routerIdentity } from "./traefik-origins.ts";
 import type { Departure, Owner, Primary, Route, RouteRecords } from "./types.ts";
 
+// Decides which service gets an address that several services claim. The unit of ownership is called a place: an
+// address without its scheme. The service that had a place first keeps it. If that service loses all its instances, its
+// route holds requests for a while (`ROUTE_HOLD`), and only a likely successor can take the place over during that
+// time.
+
 /**
- * The share of the hold time after which a new service takes over an address. It is below 1, so that the new service
- * can still serve the oldest held requests.
+ * The fraction of the hold time after which a newly started service takes over an address. It is below 1, so that the
+ * new service can still serve the oldest held requests.
  */
 const newcomerShare = 0.8;
 
 /**
- * Returns an address's place, which is the unit that a service owns. All schemes of a host and path share one place, so
- * that another service cannot take over just plain HTTP.
+ * Returns an address's place, such as `example.com/api` or `db.internal@shop:5432`. All schemes of a host and path
+ * share one place, so that another service cannot take over just plain HTTP.
  */
 export function placeName({ host, path, port, scope, wholePath }: RouteAddress): string {
-	const owned = wholePath === "/" ? wholePath : path;
-	return `${host}${scope === undefined ? "" : `@${scope}`}${port === 0 ? owned : `:${port}`}`;
+	// A route for exactly `/` is a separate place from the route for the whole host, whose path is empty.
+	const ownedPath = wholePath === "/" ? wholePath : path;
+	const scopeSuffix = scope === undefined ? "" : `@${scope}`;
+	return `${host}${scopeSuffix}${port === 0 ? ownedPath : `:${port}`}`;
 }
 
 export function hostOfPlace(place: string): string {
@@ -47,8 +54,9 @@ export function holdsUntilMs(
 }
 
 /**
- * Returns the service whose claims win a place; undefined if the place stays without instances. `keeper` is the
- * recorded owner, if it may still use the host. `previous` is one of the place's routes in the last table.
+ * Returns the service whose claims win a place; undefined if the place stays without instances. `currentOwner` is the
+ * recorded owner, unless a reservation now bars it from the host. `previous` is one of the place's routes in the last
+ * table.
  */
 export function chooseOwner(
 	claims: readonly Claim[],
@@ -60,15 +68,19 @@ export function chooseOwner(
 	// This balancer has already given the place to another service, but has not recorded that yet.
 	if (claims.some(({ instance }) => instance.Name === previous?.service)) return previous?.service;
 
-	const isHeld = keeper !== undefined && nowMs < holdsUntilMs(previous ?? { vacantSinceMs: nowMs, options: {} }, nowMs);
+	// The owner has no instances. While its route holds requests, only a successor may take over. After that, the service
+	// that registered first wins.
+	const vacantRoute = previous ?? { vacantSinceMs: nowMs, options: {} };
+	const isHeld = keeper !== undefined && nowMs < holdsUntilMs(vacantRoute, nowMs);
 	const candidates = isHeld ? successors(claims, previous, nowMs) : claims;
 	const [oldest] = candidates.toSorted((a, b) => a.instance.CreateIndex - b.instance.CreateIndex);
 	return oldest?.instance.Name;
 }
 
 /**
- * Returns the claims of a place's owner. They are followed by the claims of other services that have the same Traefik
- * router and the same options, or that are a renamed version being deployed.
+ * Returns the claims that serve a place: those of its owner, followed by those of other services that count as the same
+ * application. Such a service is either a renamed version that is being deployed, or has the same Traefik router and
+ * the same options.
  */
 export function claimsOfOwner(claims: readonly Claim[], owner: string | undefined): readonly Claim[] {
 	const own = claims.filter(({ instance }) => instance.Name === owner);
@@ -88,8 +100,9 @@ export function claimsOfOwner(claims: readonly Claim[], owner: string | undefine
 }
 
 /**
- * Returns the claims that may take over a route that still holds requests, because an update seems to have renamed its
- * service.
+ * Returns the claims that may take over a route that still holds requests. A service that looks like the previous one
+ * under a new name (same container, Traefik router or deployment group) may do so immediately. Any other service has to
+ * wait for most of the hold time, and is excluded if it was already competing for the address.
  */
 function successors(claims: readonly Claim[], route: Route | undefined, nowMs: number): readonly Claim[] {
 	if (route === undefined) return [];
@@ -105,12 +118,16 @@ function successors(claims: readonly Claim[], route: Route | undefined, nowMs: n
 	return claims.filter(({ instance }) => !rivals.includes(instance.Name));
 }
 
+/** Returns the time at which a newly started service may take over a route that has no instances. */
 export function newcomerTakesOverAtMs(route: Route, nowMs: number): number {
 	const sinceMs = route.vacantSinceMs ?? nowMs;
 	return sinceMs + (holdsUntilMs(route, nowMs) - sinceMs) * newcomerShare;
 }
 
-/** Describes the situation in which a route lost its instances. `waiting` contains the claims of other services. */
+/**
+ * Records who served a route when it lost its instances, so that a renamed service can be recognized later. `waiting`
+ * contains the claims of other services.
+ */
 export function captureDeparture(route: Route, waiting: readonly Claim[]): Departure {
 	if (route.departure !== undefined) return route.departure;
 	return {
@@ -132,7 +149,8 @@ export function describeRival(owner: string, route: Route | undefined, pinned: P
 	if (pinned !== undefined) return `${reason}, and ${describePin(pinned)}`;
 
 	const risk = `${reason}, but this service takes it over if ${owner} stops for ${route?.options.hold ?? holdSecondsDefault} s`;
-	// A reservation needs a host, and would also apply to the internal names of other projects.
+	// Suggest a reservation only where it fits: it needs a host, and for an internal name it would also affect the other
+	// projects that use that name.
 	if (!route?.address.host || route.address.scope !== undefined) return risk;
-	return `${risk}; "disco routes reserve ${route.address.host} ${owner}" prevents that`;
+	return `${risk}; to prevent that, run "disco routes reserve ${route.address.host} ${owner}"`;
 }

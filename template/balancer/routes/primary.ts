@@ -1,5 +1,6 @@
 // `tcp://NAME.internal` is often a database, whose instances have different data. These functions choose the primary:
-// the one instance that all machines use.
+// the one instance that all machines use. Once the primary is stored in the address's owner record, it is pinned, and
+// stays the primary even while it is stopped.
 
 import { isDeepStrictEqual } from "node:util";
 import { containerKey } from "../../../lib/catalog/container-instances.ts";
@@ -16,19 +17,25 @@ export function findPrimary(claims: readonly Claim[], primary: Primary | undefin
 	return primary && claims.find(({ instance }) => isDeepStrictEqual(asPrimary(instance), primary));
 }
 
+/** Returns whether `ROUTE_FAILOVER` lets another instance take over, in which case no primary is pinned. */
 export const failsOver = (claims: readonly Claim[]) => claims.some(({ options }) => options.failover);
 
-/** Returns the recorded primary, unless it has given up its role. */
+/** Returns the recorded primary, unless it has given up its role by setting its weight to 0 or by being removed. */
 export function pinnedPrimary(claims: readonly Claim[], recorded: Owner | undefined): Primary | undefined {
 	const primary = recorded?.Primary;
 	if (primary === undefined || failsOver(claims)) return undefined;
 
 	const claim = findPrimary(claims, primary);
+	// A container also leaves the catalog when it merely stops, whereas any other instance only leaves when it is
+	// removed.
 	const staysPrimary = claim === undefined ? primary.IsContainer : claim.options.weight !== 0;
 	return staysPrimary ? primary : undefined;
 }
 
-/** Returns the instance that was registered first, which is the primary as long as none is pinned. */
+/**
+ * Returns the instance that was registered first and whose weight is not 0. It is the primary as long as none is
+ * pinned.
+ */
 export function firstPrimary(claims: readonly Claim[]): Primary | undefined {
 	const instances = claims.flatMap(({ instance, options }) => (options.weight === 0 ? [] : instance));
 	const [oldest] = instances.sort((a, b) => a.CreateIndex - b.CreateIndex || (a.ID < b.ID ? -1 : 1));
@@ -44,7 +51,8 @@ export function primaryToRecord({ claims, primary }: Route, pinned: Primary | un
 	if (pinned !== undefined) return pinned;
 
 	const instance = findPrimary(claims, primary)?.instance;
-	return instance?.Status === "critical" || instance?.Link?.way === "down" ? undefined : primary;
+	const isBroken = instance?.Status === "critical" || instance?.Link?.way === "down";
+	return isBroken ? undefined : primary;
 }
 
 export function describePin({ Name, Node }: Primary): string {

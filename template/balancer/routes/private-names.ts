@@ -18,17 +18,21 @@ for (const range of privateRanges) {
 export const isPrivateAddress = (address: string) =>
 	privateSubnets.check(address, address.includes(":") ? "ipv6" : "ipv4");
 
+/** Matches the names of the bridge interfaces that Docker and Podman create. */
 const containerBridge = /^(?:docker\d+$|br-[0-9a-f]{12}$|podman\d+$|cni-podman\d+$)/;
 
 type Interfaces = Readonly<
 	Record<string, readonly Pick<NetworkInterfaceInfo, "address" | "cidr" | "family">[] | undefined>
 >;
 
-/** Returns whether only private networks may use a route. `ROUTE_ALLOW` and `ROUTE_CALLERS` replace this rule. */
+/**
+ * Returns whether only clients in private networks may use a route. That is the default for hosts under one of the
+ * `privateDomains`, unless `ROUTE_ALLOW` or `ROUTE_CALLERS` specifies the clients instead.
+ */
 export function isPrivate({ address: { host }, options }: Pick<Route, "address" | "options">): boolean {
-	return (
-		(options.allow ?? options.callers) === undefined && privateDomains.includes(host.slice(host.lastIndexOf(".") + 1))
-	);
+	const hasExplicitClients = (options.allow ?? options.callers) !== undefined;
+	const topLevelDomain = host.slice(host.lastIndexOf(".") + 1);
+	return !hasExplicitClients && privateDomains.includes(topLevelDomain);
 }
 
 /**

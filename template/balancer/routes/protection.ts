@@ -13,19 +13,26 @@ import type { Route } from "./types.ts";
 
 type Option = (typeof allOptions)[number];
 
-/** `ROUTE_HTTPS_ONLY` is left out, because it has already changed the addresses of its own instance. */
+/**
+ * Returns whether an option restricts access. `ROUTE_HTTPS_ONLY` is left out, because it takes effect earlier, by
+ * changing the addresses that its instance claims.
+ */
 const isProtection = ({ refuses, key }: Option) => refuses !== undefined && key !== "httpsOnly";
 
-/** Returns whether, for this option, `applied` rejects everything that `wanted` rejects. */
-function enforces(applied: RouteOptions, wanted: RouteOptions, { key, add }: Option): boolean {
-	if (wanted[key] === undefined || isDeepStrictEqual(applied[key], wanted[key])) return true;
+/** Returns whether, for this option, `applied` rejects everything that `required` rejects. */
+function enforces(applied: RouteOptions, required: RouteOptions, { key, add }: Option): boolean {
+	if (required[key] === undefined || isDeepStrictEqual(applied[key], required[key])) return true;
 	if (applied[key] === undefined || add === undefined) return false;
-	return isDeepStrictEqual(add(applied[key], wanted[key]), applied[key]);
+
+	// `add` combines two values of an option. If that changes nothing, the applied value already includes the required
+	// one.
+	return isDeepStrictEqual(add(applied[key], required[key]), applied[key]);
 }
 
 /**
- * Returns the options of the deciding claim, plus every protection that the other claims add. If two values of an
- * option conflict, the earlier claim wins, because requiring both could lock out all clients during a rolling update.
+ * Returns the options of the `deciding` claim, which supplies the route's settings, plus every protection that the
+ * other claims add. If two values of an option conflict, the earlier claim wins, because requiring both could lock out
+ * all clients during a rolling update.
  */
 export function mergeProtection(deciding: Claim, others: readonly Claim[]): RouteOptions {
 	let merged = deciding.options;
@@ -35,7 +42,8 @@ export function mergeProtection(deciding: Claim, others: readonly Claim[]): Rout
 			const isStricter = enforces(options, merged, option) && !enforces(merged, options, option);
 			if (!isStricter) continue;
 
-			// The headers for one forward auth service mean nothing to another.
+			// Skip an option that depends on another one whose value was not adopted. For example, the headers for one
+			// forward auth service mean nothing to another.
 			const parent = allOptions.find(({ label }) => label !== undefined && label === option.needs);
 			if (parent !== undefined && !enforces(merged, options, parent)) continue;
 
@@ -54,7 +62,10 @@ export function isProtectedBy(claim: Claim, applied: RouteOptions): boolean {
 	return wanted.every((option) => enforces(applied, claim.options, option)) && !opensPrivateName(claim, applied);
 }
 
-/** An allow list replaces the rule for private names, so it can admit more clients than having no list does. */
+/**
+ * Returns whether the applied options would lift the rule that only private networks may use the claim's name. An allow
+ * list replaces that rule, so adding one can admit more clients than having no list.
+ */
 function opensPrivateName({ address, options }: Claim, applied: RouteOptions): boolean {
 	return address !== undefined && isPrivate({ address, options }) && !isPrivate({ address, options: applied });
 }
@@ -71,7 +82,7 @@ export function canServeWith(claim: Claim, applied: RouteOptions): boolean {
 	);
 }
 
-/** Returns a warning if the instances of a route ask for different protection. */
+/** Returns a warning if the instances of a route require different protection. */
 export function describeDisagreement({ claims }: Route): string | undefined {
 	const [first, ...others] = claims.filter(({ problem }) => problem === undefined);
 	if (first === undefined) return undefined;

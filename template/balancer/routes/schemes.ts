@@ -4,12 +4,18 @@ import { type Claim, withWarning } from "./labels.ts";
 import { placeName } from "./ownership.ts";
 import { routersBehind } from "./traefik-origins.ts";
 
-/** Applies `ROUTE_HTTPS_ONLY`, and the facts that the import has learned about Traefik's entry points. */
+/**
+ * Adjusts the schemes of one host's claims. It applies `ROUTE_HTTPS_ONLY`, and `ROUTE_TRAEFIK=tls`, with which the
+ * Traefik import records that routers without explicit entry points served both HTTP and HTTPS.
+ */
 export function withSchemes(claims: readonly Claim[]): readonly Claim[] {
 	return withPlainHttp(withHttps(claims));
 }
 
-/** Also serves plain HTTP for routers that use both entry points, if Traefik is known to have done so. */
+/**
+ * Adds a plain HTTP claim next to an HTTPS claim if Traefik is known to have served the router on both entry points. It
+ * also removes the registrator's warning that HTTP is now redirected, which no longer applies or is intended.
+ */
 function withPlainHttp(claims: readonly Claim[]): readonly Claim[] {
 	const isAffected = ({ address, warning, problem, options }: Claim) =>
 		address?.scheme === "https" &&
@@ -22,13 +28,15 @@ function withPlainHttp(claims: readonly Claim[]): readonly Claim[] {
 	return claims.flatMap((claim) => {
 		if (claim.address === undefined || !isAffected(claim)) return claim;
 
-		// The registrator gives this warning only to routers that have no redirect of their own.
+		// The registrator gives this warning only to routers that have no redirect of their own. So a claim without the
+		// warning did not serve plain HTTP, and needs no additional claim.
 		const warnings = routersBehind(claim.instance, claim.address).map(({ router }) =>
 			redirectedHttpWarning(router.name),
 		);
 		const secure = withoutWarnings(claim, warnings);
-		if (secure.warning === claim.warning || claim.options.httpsOnly || plainPlaces.has(placeName(claim.address)))
-			return secure;
+		const hadNoWarning = secure.warning === claim.warning;
+		const hasPlainClaim = plainPlaces.has(placeName(claim.address));
+		if (hadNoWarning || claim.options.httpsOnly || hasPlainClaim) return secure;
 
 		const plain: Claim = { ...secure, address: { ...claim.address, scheme: "http" } };
 		return [secure, plain];
@@ -40,7 +48,10 @@ function withoutWarnings({ warning = "", ...claim }: Claim, texts: readonly stri
 	return remaining === "" ? claim : withWarning(claim, remaining);
 }
 
-/** Redirects plain HTTP claims to HTTPS, or adds the TLS that Traefik's entry point provided. */
+/**
+ * Handles the plain HTTP claims. With `ROUTE_HTTPS_ONLY`, such a claim is dropped or turned into a redirect. If
+ * Traefik's entry point also served the router over TLS, an HTTPS claim is added.
+ */
 function withHttps(claims: readonly Claim[]): readonly Claim[] {
 	const isAffected = ({ address, problem, options }: Claim) =>
 		address?.scheme === "http" && problem === undefined && (options.httpsOnly || options.traefik?.includes("tls"));
@@ -54,13 +65,20 @@ function withHttps(claims: readonly Claim[]): readonly Claim[] {
 
 		const variants = schemeVariants(claim, claim.address);
 		const plain = claim.options.httpsOnly ? [] : [variants.plain];
-		// An HTTPS route already redirects HTTP.
+
+		// If the address already has an HTTPS claim, nothing needs to be added, because an HTTPS route redirects HTTP by
+		// itself.
 		if (securePlaces.has(placeName(claim.address))) return plain;
 		if (variants.secure !== undefined) return [...plain, variants.secure];
 		return claim.options.httpsOnly ? variants.redirect : claim;
 	});
 }
 
+/**
+ * Returns the forms that a plain HTTP claim can take: `plain` is the claim itself, `secure` its HTTPS counterpart if
+ * Traefik served one, and `redirect` a redirect to HTTPS. A wildcard host cannot be the target of a redirect, so it
+ * gets a problem instead.
+ */
 function schemeVariants(claim: Claim, address: RouteAddress) {
 	const routers = claim.options.traefik?.includes("tls") ? routersBehind(claim.instance, address) : [];
 	const hasTls = routers.length > 0 && routers.every(({ router }) => router.isOnBoth);

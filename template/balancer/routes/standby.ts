@@ -2,7 +2,11 @@ import { standbyPredicate } from "./deployment-gates.ts";
 import type { RouteInstance } from "./instance.ts";
 import type { Claim } from "./labels.ts";
 
-/** Returns a predicate for the instances that `disco deploy` keeps out of a backend with these claims. */
+/**
+ * Returns a predicate for the instances that must get no requests, because `disco deploy` has put them on standby. It
+ * needs all claims of the backend, because a standby instance is used after all if the serving version has no usable
+ * one.
+ */
 export function inStandby(claims: readonly Claim[]): (instance: RouteInstance) => boolean {
 	const usable = claims.filter(
 		({ instance: { Status, Link }, problem }) =>

@@ -4,21 +4,25 @@ import { hostOfPlace, placeName } from "./ownership.ts";
 import { backendNumbersByKey, buildTable, type TableInput } from "./table.ts";
 import type { Owner, Route, RouteTable } from "./types.ts";
 
-/** The input for a table. `numbers` and `backendCount` are used only for the first table. */
+/**
+ * The input for a table. `numbers` and `backendCount` are used only for the first table, because later ones take them
+ * from their predecessor.
+ */
 export type UpdateInput = Omit<TableInput, "previous" | "claims"> & { readonly claims: readonly Claim[] };
 
 /** A table, with the data that the next update needs. */
 export interface TableState {
 	readonly input: UpdateInput;
 	readonly table: RouteTable;
+	/** The backend number of each route and forward auth service. */
 	readonly numbers: ReadonlyMap<string, number>;
-	/** The places that must be decided again on every update. */
+	/** The places (addresses without their scheme) that must be decided again on every update; see `unsettledPlaces`. */
 	readonly unsettled: readonly string[];
 }
 
 /**
- * Returns the same table as `buildTable`. No rule spans two hosts, so it rebuilds only the hosts that a change affects.
- * Pure.
+ * Returns the same table as `buildTable` would, but incrementally. The routes of one host never depend on another host,
+ * so it rebuilds only the hosts that a change affects. It is a pure function.
  */
 export function updateTable(input: UpdateInput, last: TableState | undefined): TableState {
 	return last !== undefined && hasSameRules(input, last.input) ? rebuildChanged(input, last) : rebuildAll(input, last);
@@ -37,7 +41,7 @@ function rebuildAll(input: UpdateInput, last: TableState | undefined): TableStat
 
 function rebuildChanged(
 	input: UpdateInput,
-	{ table, numbers: kept, unsettled, input: before }: TableState,
+	{ table, numbers: lastNumbers, unsettled, input: before }: TableState,
 ): TableState {
 	// Find the affected hosts and their claims.
 	const places = new Set([...unsettled, ...placeNames(changedClaims(before.claims, input.claims))]);
@@ -57,7 +61,7 @@ function rebuildChanged(
 	}
 
 	// Build a table for these hosts only.
-	const numbers = new Map(kept);
+	const numbers = new Map(lastNumbers);
 	const records = { ...input.records, owners: recorded };
 	const rebuilt = buildTable({ ...input, claims, records, previous, numbers, backendCount: table.backendCount });
 
@@ -70,8 +74,9 @@ function rebuildChanged(
 }
 
 /**
- * Returns the places that depend on the time or on their recorded owner, or that contribute to the table's `refused`
- * and `authServices`.
+ * Returns the places that must be rebuilt even if their claims have not changed. Some depend on the time or on their
+ * recorded owner. The others contribute to the table's `refused` and `authServices`, which are taken entirely from the
+ * rebuilt part.
  */
 function unsettledPlaces({ routes, refused, owners }: RouteTable): readonly string[] {
 	const all = [...routes.values()];
@@ -88,7 +93,10 @@ function placeNames(items: readonly Pick<Claim, "address">[]): readonly string[]
 	return items.flatMap(({ address }) => (address === undefined ? [] : placeName(address)));
 }
 
-/** Returns the claims that are in only one of the lists. The lists usually differ in a single short range. */
+/**
+ * Returns the claims that are in only one of the lists. The lists usually differ in a single short range, so their
+ * common start and end are skipped first.
+ */
 function changedClaims(before: readonly Claim[], now: readonly Claim[]): readonly Claim[] {
 	const shared = Math.min(before.length, now.length);
 	let [head, tail] = [0, 0];
@@ -96,6 +104,7 @@ function changedClaims(before: readonly Claim[], now: readonly Claim[]): readonl
 	while (head + tail < shared && before.at(-1 - tail) === now.at(-1 - tail)) tail++;
 
 	const gone = new Set(before.slice(head, before.length - tail));
+	// A claim that has only moved is deleted from `removed`, and does not count as added either.
 	const added = now.slice(head, now.length - tail).filter((claim) => !gone.delete(claim));
 	return [...gone, ...added];
 }

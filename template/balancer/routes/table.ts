@@ -20,9 +20,13 @@ import { findPrimary, firstPrimary, pinnedPrimary, primaryToRecord } from "./pri
 import { mergeProtection } from "./protection.ts";
 import type { Owner, Primary, Route, RouteRecords, RouteSettings, RouteTable } from "./types.ts";
 
-/** How long a route without instances is kept. */
+// Builds the route table. A claim is an instance's request to serve an address. Claims compete for a place, which is an
+// address without its scheme, and each place goes to one service, its owner. A route is vacant while its owner has no
+// instances.
+
+/** How long a vacant route is kept. */
 const vacantMs = 600_000;
-/** How long a route is kept after its host outside Docker was removed. */
+/** How long a route is kept after its instance, a host outside Docker, was removed from the catalog. */
 const removedMs = 2_000;
 const previousOptionsMax = 4;
 
@@ -38,7 +42,7 @@ export interface TableInput {
 	readonly nowMs: number;
 }
 
-/** The claims and previous routes of one place, which is an address without its scheme. */
+/** The claims and previous routes of one place. */
 interface Place {
 	readonly claims: Claim[];
 	readonly previous: Route[];
@@ -46,7 +50,7 @@ interface Place {
 
 /**
  * Turns claims, records and settings into routes, with a reason for each claim that it leaves out
- * (docs/reference/routes.md). Pure.
+ * (docs/reference/routes.md). It is a pure function.
  */
 export function buildTable(input: TableInput): RouteTable {
 	const { nowMs } = input;
@@ -62,6 +66,7 @@ export function buildTable(input: TableInput): RouteTable {
 		for (const claim of decision.refused) refused.push(claim);
 		if (decision.owner !== undefined) owners.set(name, decision.owner);
 
+		// If another service is waiting for a vacant route, the table must be rebuilt when that service may take over.
 		const [first] = decision.routes;
 		if (first?.vacantSinceMs === undefined || decision.refused.length === 0) continue;
 		const takeoverMs = newcomerTakesOverAtMs(first, nowMs);
@@ -73,8 +78,9 @@ export function buildTable(input: TableInput): RouteTable {
 	const authServices = new Map<string, number>();
 	for (const route of routes.values()) {
 		for (const { service } of route.options.forwardAuth ?? [])
-			if (!authServices.has(service)) authServices.set(service, numbers.of(authKey(service)));
+			if (!authServices.has(service)) authServices.set(service, numbers.assign(authKey(service)));
 
+		// A vacant route first stops holding requests, and is removed later.
 		if (route.vacantSinceMs === undefined) continue;
 		const changesAtMs = route.isAvailable ? holdsUntilMs(route, nowMs) : route.vacantSinceMs + vacantMs;
 		expiresAtMs = Math.min(expiresAtMs, changesAtMs);
@@ -91,15 +97,17 @@ function decidePlace(name: string, place: Place, input: TableInput, numbers: Bac
 	const { claims, previous } = place;
 	const { records, nowMs } = input;
 	const recorded = records.owners.get(name);
-	const holder = recorded?.Service ?? previous[0]?.service;
+	const lastOwner = recorded?.Service ?? previous[0]?.service;
 	const mayKeep =
-		holder !== undefined && blockingReservation(holder, hostOfPlace(name), records.reserved) === undefined;
+		lastOwner !== undefined && blockingReservation(lastOwner, hostOfPlace(name), records.reserved) === undefined;
 
+	// A pinned primary is the one instance, such as a database, that the owner record ties the address to. Its service
+	// keeps the place even while that instance is stopped.
 	const pinned = mayKeep ? pinnedPrimary(claims, recorded) : undefined;
 	const service =
 		pinned === undefined
-			? chooseOwner(claims, mayKeep ? holder : undefined, previous[0], nowMs)
-			: (findPrimary(claims, pinned)?.instance.Name ?? holder);
+			? chooseOwner(claims, mayKeep ? lastOwner : undefined, previous[0], nowMs)
+			: (findPrimary(claims, pinned)?.instance.Name ?? lastOwner);
 
 	const own = claimsOfOwner(claims, service);
 	const routes =
@@ -107,19 +115,25 @@ function decidePlace(name: string, place: Place, input: TableInput, numbers: Bac
 	const [first] = routes;
 
 	const rivals = own.length === claims.length ? [] : claims.filter((claim) => !own.includes(claim));
-	const refused = rivals.map((claim) => ({ ...claim, problem: describeRival(service ?? holder ?? "", first, pinned) }));
+	const refused = rivals.map((claim) => ({
+		...claim,
+		problem: describeRival(service ?? lastOwner ?? "", first, pinned),
+	}));
 	return { routes, refused, owner: ownerRecord(first, recorded, pinned) };
 }
 
-/** Returns the owner record for a place with this route. A pinned primary outlives its route. */
+/**
+ * Returns the owner record to store for a place with this route, or undefined if it needs none. A record with a pinned
+ * primary is kept even after the route has expired.
+ */
 function ownerRecord(
 	route: Route | undefined,
 	recorded: Owner | undefined,
 	pinned: Primary | undefined,
 ): Owner | undefined {
-	if (route === undefined) return pinned && recorded;
+	if (route === undefined) return pinned === undefined ? undefined : recorded;
 	if (route.vacantSinceMs !== undefined) return recorded;
-	// A route for only the start page gets no record, because that would be read as the record of the whole host.
+	// A route for exactly `/` gets no record, because its address would be read back as that of the whole host.
 	if (route.address.wholePath === "/") return undefined;
 
 	const { address, service } = route;
@@ -142,12 +156,17 @@ export function backendNumbersByKey({ routes, authServices }: RouteTable): Reado
 }
 
 /**
- * Returns the key of an address in HAProxy's map. No request matches a key with a scope; the route's callers get their
- * own map entries instead.
+ * Returns the key of an address in HAProxy's map, such as `https://example.com/api/`. HAProxy looks a request up as
+ * `SCHEME://HOST/PATH/?`, and uses the longest key that is a prefix of that. No request matches a key with a scope; the
+ * route's callers get their own map entries instead.
  */
 export function routeMapKey({ scheme, host, path, port, scope, wholePath }: RouteAddress): string {
-	// The lookup merges slashes and appends "/?", so no longer path begins with "PATH/?" or "PATH//".
-	const end = wholePath === undefined ? "" : wholePath === path ? "?" : "/";
+	// A route for exactly one path (`wholePath`) needs a key that longer paths do not begin with. The lookup merges
+	// repeated slashes before it appends "/?", so "PATH/?" matches only PATH, and "PATH//" only PATH with a trailing
+	// slash.
+	let end = "";
+	if (wholePath !== undefined) end = wholePath === path ? "?" : "/";
+
 	const prefix = scope === undefined ? "" : `${scope}@`;
 	const portOrPath = scheme === "tcp" ? `:${port}` : path;
 	return `${prefix}${scheme}://${host}${portOrPath}/${end}`;
@@ -185,7 +204,10 @@ function groupByPlace({ claims, records, previous }: TableInput, refused: Claim[
 	return places;
 }
 
-/** Builds the routes of a place from its owner's claims, one route per key. */
+/**
+ * Builds the routes of a place from its owner's claims, one for each map key. For example, HTTP and HTTPS have separate
+ * routes.
+ */
 function servedRoutes(
 	own: readonly Claim[],
 	pinned: Primary | undefined,
@@ -211,10 +233,12 @@ function servedRoutes(
 		const claims = withoutDuplicates(all);
 
 		const ranked = decidingClaims(claims);
+		// An internal TCP name is often a database, so it uses a single instance unless `ROUTE_BALANCE` is set.
 		const needsPrimary = address?.scheme === "tcp" && address.host !== "" && !ranked[0]?.options.balance;
 		const primary = needsPrimary ? (pinned ?? firstPrimary(claims)) : undefined;
 
-		// The labels of a standby instance must not change who can reach the primary.
+		// The route takes its options from one deciding claim, and adds the protection of the others. If there is a
+		// primary, it decides alone, because the labels of a standby instance must not change who can reach the primary.
 		const primaryClaim = findPrimary(claims, primary);
 		const [deciding, ...others] = primaryClaim === undefined ? ranked : decidingClaims([primaryClaim]);
 		const options = deciding === undefined ? (previous?.options ?? {}) : mergeProtection(deciding, others);
@@ -223,7 +247,7 @@ function servedRoutes(
 			key,
 			address: address as RouteAddress,
 			service: instance.Name,
-			number: numbers.of(key),
+			number: numbers.assign(key),
 			claims,
 			options,
 			primary,
@@ -242,18 +266,20 @@ function servedRoutes(
 function withoutDuplicates(claims: readonly Claim[]): readonly Claim[] {
 	const byInstance = new Map<Claim["instance"], Claim>();
 	for (const claim of claims) {
-		const other = byInstance.get(claim.instance) ?? claim;
-		const differs = other !== claim && JSON.stringify(other.options) !== JSON.stringify(claim.options);
-		const problem =
-			other.problem ?? claim.problem ?? (differs ? "it claims this address twice, with different options" : undefined);
-		byInstance.set(claim.instance, problem === undefined || problem === other.problem ? other : { ...other, problem });
+		const firstClaim = byInstance.get(claim.instance) ?? claim;
+		const differs = firstClaim !== claim && JSON.stringify(firstClaim.options) !== JSON.stringify(claim.options);
+		const conflict = differs ? "it claims this address twice, with different options" : undefined;
+
+		const problem = firstClaim.problem ?? claim.problem ?? conflict;
+		const isNewProblem = problem !== undefined && problem !== firstClaim.problem;
+		byInstance.set(claim.instance, isNewProblem ? { ...firstClaim, problem } : firstClaim);
 	}
 	return [...byInstance.values()];
 }
 
 /**
- * Returns the claims whose options count, newest first. These are the claims that can take requests, or all valid ones
- * if none can.
+ * Returns the claims whose options count: the healthy ones, or all valid ones if none is healthy. Claims that get
+ * requests come before idle ones, and newer claims before older ones.
  */
 function decidingClaims(claims: readonly Claim[]): readonly Claim[] {
 	const valid = claims.filter(({ problem }) => problem === undefined);
@@ -265,11 +291,14 @@ function decidingClaims(claims: readonly Claim[]): readonly Claim[] {
 	return candidates.sort((a, b) => isIdle(a) - isIdle(b) || b.instance.ModifyIndex - a.instance.ModifyIndex);
 }
 
+/**
+ * Returns the route's last few options that differ from the current ones. HAProxy may still be applying one of them.
+ */
 function previousOptions(previous: Route | undefined, options: RouteOptions): readonly RouteOptions[] {
 	if (previous === undefined) return [];
 
-	const all = [previous.options, ...previous.previousOptions];
-	return all.filter((each) => !isDeepStrictEqual(each, options)).slice(0, previousOptionsMax);
+	const history = [previous.options, ...previous.previousOptions];
+	return history.filter((each) => !isDeepStrictEqual(each, options)).slice(0, previousOptionsMax);
 }
 
 /** Returns the routes to keep for a place whose owner has no instances. */
@@ -279,15 +308,17 @@ function vacantRoutes(
 	numbers: BackendNumbers,
 	nowMs: number,
 ): readonly Route[] {
+	// Without a previous route, as after a restart of the balancer, the route is restored from its owner record.
 	const isRestored = previous.length === 0 && recorded !== undefined && recorded.Primary === undefined;
 	const before = isRestored ? [recordedRoute(recorded, numbers)] : previous;
 	const wasRecorded = recorded !== undefined;
 
 	return before.flatMap((route) => {
-		// `disco routes remove` deletes the record.
+		// If the owner record has disappeared, the user has run `disco routes remove`, so drop the route now.
 		if (route.wasRecorded && !wasRecorded) return [];
 
-		// A host outside Docker leaves the catalog only when it is removed, so no successor is expected.
+		// A host outside Docker leaves the catalog only when it is removed, so no successor is expected. Its vacancy is
+		// backdated, so that the route expires after `keepRemovedMs`.
 		const wasRemoved = route.claims[0]?.instance.Node === externalNode;
 		const vacantSinceMs = route.vacantSinceMs ?? (wasRemoved ? nowMs - vacantMs + removedMs : nowMs);
 		if (nowMs >= vacantSinceMs + vacantMs) return [];
@@ -295,11 +326,10 @@ function vacantRoutes(
 		const isAvailable = nowMs < holdsUntilMs({ ...route, vacantSinceMs }, nowMs);
 		const isSame =
 			route.vacantSinceMs !== undefined && route.isAvailable === isAvailable && route.wasRecorded === wasRecorded;
-		return [
-			isSame
-				? route
-				: { ...route, claims: [], departure: captureDeparture(route, claims), wasRecorded, vacantSinceMs, isAvailable },
-		];
+		if (isSame) return [route];
+
+		const departure = captureDeparture(route, claims);
+		return [{ ...route, claims: [], departure, wasRecorded, vacantSinceMs, isAvailable }];
 	});
 }
 
@@ -310,7 +340,7 @@ function recordedRoute(owner: Owner, numbers: BackendNumbers): Route {
 		key,
 		address,
 		service: owner.Service,
-		number: numbers.of(key),
+		number: numbers.assign(key),
 		claims: [],
 		options: {},
 		previousOptions: [],
@@ -320,7 +350,9 @@ function recordedRoute(owner: Owner, numbers: BackendNumbers): Route {
 	};
 }
 
-/** A `tls://` route would take the connections of all HTTPS routes on its host, so it is refused if there are any. */
+/**
+ * Moves each `tls://` route whose host also has HTTPS routes to `refused`, because it would take all their connections.
+ */
 function refuseShadowingRoutes(routes: Map<string, Route>, refused: Claim[]): void {
 	const forwarded = [...routes.values()].filter(({ address }) => address.scheme === "tls");
 	if (forwarded.length === 0) return;

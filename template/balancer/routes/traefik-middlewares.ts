@@ -4,12 +4,14 @@ import type { Claim } from "./labels.ts";
 
 /**
  * Adjusts a claim that was translated from Traefik. In Traefik, all middlewares apply to a request, whereas in disco, a
- * later set overrides an option. `layers` contains the options of the claim's sets and its own options.
+ * later option set overrides an earlier one. So this function combines the limits of all `layers` (the claim's sets and
+ * its own options), and disables the claim where that is impossible.
  */
 export function withAllMiddlewares(claim: Claim, layers: readonly { readonly options: RouteOptions }[]): Claim {
 	const { instance, options } = claim;
 	if (!isTranslated(instance.Meta)) return claim;
 
+	// `explicit` means that Traefik ignored containers without `traefik.enable`, so they must not be exposed now either.
 	if (notEnabledMeta in instance.Meta && options.traefik?.includes("explicit")) {
 		return {
 			...claim,
@@ -22,9 +24,11 @@ export function withAllMiddlewares(claim: Claim, layers: readonly { readonly opt
 	if (all.filter(({ strip, rewrite }) => strip ?? rewrite).length > 1)
 		return { ...claim, problem: "several of its middlewares change the path, and their order is unknown" };
 
+	// The smallest body limit satisfies all layers.
 	const [bodyMax] = all.flatMap((each) => each.bodyMax ?? []).sort((a, b) => a.bytes - b.bytes);
+
 	const limits = all.flatMap((each) => each.limit ?? []);
-	// A single limit with the smallest burst and the lowest rate satisfies all of them.
+	// A single rate limit with the smallest burst and the lowest rate satisfies all of them.
 	const requests = Math.min(...limits.map((each) => each.requests));
 	const seconds = Math.ceil(Math.max(...limits.map((each) => (requests * each.seconds) / each.requests)));
 

@@ -1,4 +1,5 @@
-// Finds the Traefik routers that a claim was translated from.
+// Finds the Traefik routers that a claim was translated from. The registrator stores them in the instance's Meta. Each
+// router has a list of matches, which are the host and path combinations in its rule.
 
 import type { RouteAddress } from "../../../lib/routes/index.ts";
 import { isStartPage, routePath } from "../../../lib/routes/router-comparison.ts";
@@ -12,11 +13,13 @@ interface ClaimedAddress {
 
 const parsed = new WeakMap<RouteInstance, readonly Router[] | undefined>();
 
+/** Returns the instance's Traefik routers, or undefined if the Meta keys that store them are corrupt. */
 export function instanceRouters(instance: RouteInstance): readonly Router[] | undefined {
 	if (!parsed.has(instance)) parsed.set(instance, parseRoutersMeta(instance.Meta));
 	return parsed.get(instance);
 }
 
+/** Returns whether this match of a router was translated into a route with this address. */
 export function hasAddress(match: RouterMatch, { host, path, wholePath }: RouteAddress): boolean {
 	return (
 		match.isClaimed && match.host === host && routePath(match) === path && isStartPage(match) === (wholePath === "/")
@@ -29,12 +32,16 @@ export function routersBehind(instance: RouteInstance, address: RouteAddress) {
 		router.matches.filter((match) => hasAddress(match, address)).map((match) => ({ router, match })),
 	);
 
-	// Traefik's entry points can give a router an address with the other scheme.
+	// Prefer the routers with the address's own scheme. If there are none, the address comes from a router that Traefik
+	// served on both HTTP and HTTPS.
 	const withScheme = all.filter(({ router }) => router.scheme === address.scheme);
 	return withScheme.length > 0 ? withScheme : all;
 }
 
-/** Narrows a claim's address to exactly one path if its `ROUTE_EXACT` came from Traefik's `Path` matcher. */
+/**
+ * Narrows a claim's address to exactly one path (`wholePath`) if its `ROUTE_EXACT` came from Traefik's `Path` matcher.
+ * Longer paths then go to other routes, as they did in Traefik, instead of being rejected.
+ */
 export function withWholePath<Claim extends ClaimedAddress>(claim: Claim, exact: string | undefined): Claim {
 	if (exact === undefined || claim.address === undefined) return claim;
 
@@ -46,8 +53,8 @@ export function withWholePath<Claim extends ClaimedAddress>(claim: Claim, exact:
 }
 
 /**
- * Undoes `withWholePath`, so that the claim covers the paths below its own again, which `ROUTE_EXACT` then rejects. The
- * start page keeps its address, because it has no such paths.
+ * Undoes `withWholePath`, so that the claim receives the paths below its own again, and `ROUTE_EXACT` rejects them. A
+ * claim for exactly `/` is left unchanged, because the paths below it belong to the route for the whole host.
  */
 export function withPathsBelow<Claim extends ClaimedAddress>(claim: Claim): Claim {
 	if (claim.address?.wholePath === undefined || claim.address.path === "") return claim;
@@ -57,8 +64,8 @@ export function withPathsBelow<Claim extends ClaimedAddress>(claim: Claim): Clai
 }
 
 /**
- * Returns a string that is the same for all claims of one router, across whose containers Traefik would balance;
- * undefined without a router.
+ * Returns a string that identifies the claim's Traefik routers, or undefined if it has none. Traefik balances across
+ * containers that define the same router, so claims with the same identity belong together.
  */
 export function routerIdentity({ instance, address }: ClaimedAddress): string | undefined {
 	const routers = address === undefined ? [] : routersBehind(instance, address);

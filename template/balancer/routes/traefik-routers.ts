@@ -13,7 +13,7 @@ import type { RouteRecords } from "./types.ts";
 const hostsMax = 10_000;
 const hostMatchers = new WeakMap<RouterMatch, (host: string) => boolean>();
 
-/** Returns false if the regular expression of a match rules a host out. */
+/** Returns false if the match has a regular expression that rules the host out. A wildcard is never ruled out. */
 function mayMatch(match: RouterMatch, host: string): boolean {
 	if (match.regexp === undefined || host.startsWith("*")) return true;
 	const test = hostMatchers.get(match) ?? compileHostMatcher(match.regexp);
@@ -41,8 +41,8 @@ function compileHostMatcher(regexp: string): (host: string) => boolean {
 export type HostRouters = readonly Router[];
 
 /**
- * Returns a function that finds a host's routers across all containers. The registrator cannot do this, because it sees
- * only one container's routers at a time.
+ * Returns a function that finds a host's Traefik routers across all containers. The registrator cannot do this when it
+ * translates labels, because it sees only one container's routers at a time.
  */
 export function indexRouters(
 	claims: readonly Claim[],
@@ -50,13 +50,16 @@ export function indexRouters(
 ): (host: string) => HostRouters {
 	if (claims.every(({ instance }) => instanceRouters(instance)?.length === 0)) return () => [];
 
-	/** The service of each router, by host. Routers that match a host pattern are under the key `~`. */
+	/**
+	 * The routers, each with its service, under three kinds of keys: the host of the router's rule; `below *.DOMAIN`, so
+	 * that a wildcard finds the routers of the hosts that it covers; and `~` for all routers that match a host pattern.
+	 */
 	const byHost = new Map<string, Map<Router, string>>();
 	const seen = new Set<string>();
 
 	for (const instance of new Set(claims.map((claim) => claim.instance))) {
 		const routers = instanceRouters(instance) ?? [];
-		// Replicas have the same routers.
+		// Replicas have the same routers, so only the first one is indexed.
 		const identity = routers.length === 0 ? "" : JSON.stringify([instance.Name, routers]);
 		if (seen.has(identity)) continue;
 		seen.add(identity);
@@ -69,14 +72,15 @@ export function indexRouters(
 		}
 	}
 
-	return (host) =>
-		[host, wildcardForHost(host) ?? `below ${host}`, "~"].flatMap((key) =>
-			[...(byHost.get(key) ?? [])].flatMap(([router, service]) =>
-				blockingReservation(service, host, reserved) === undefined
-					? { ...router, matches: router.matches.filter((match) => mayMatch(match, host)) }
-					: [],
-			),
-		);
+	return (host) => {
+		// A host competes with the routers of its wildcard, and a wildcard with the routers of the hosts below it.
+		const relatedKey = wildcardForHost(host) ?? `below ${host}`;
+		const candidates = [host, relatedKey, "~"].flatMap((key) => [...(byHost.get(key) ?? [])]);
+
+		return candidates
+			.filter(([, service]) => blockingReservation(service, host, reserved) === undefined)
+			.map(([router]) => ({ ...router, matches: router.matches.filter((match) => mayMatch(match, host)) }));
+	};
 }
 
 /**
@@ -89,15 +93,16 @@ export function withTraefikRouters(claims: readonly Claim[], routers: HostRouter
 
 		const { instance, address, problem, redirectTo } = claim;
 		if (address === undefined || problem !== undefined || redirectTo !== undefined) return claim;
-		const own = instanceRouters(instance);
-		if (own === undefined) return { ...claim, problem: "its Meta keys translated_routers_* are corrupt" };
-		return own.length === 0 ? claim : applyPriorities(claim, address, routers);
+		const ownRouters = instanceRouters(instance);
+		if (ownRouters === undefined) return { ...claim, problem: "its Meta keys translated_routers_* are corrupt" };
+		return ownRouters.length === 0 ? claim : applyPriorities(claim, address, routers);
 	});
 }
 
 /**
- * Returns whether other paths compete for the address of a `Path` matcher. If their router loses the address, those
- * paths must not fall through to a shorter route.
+ * Returns whether the address of an exact `Path` matcher is also claimed by a prefix matcher, or by a different
+ * spelling of the path. Only one router can get the address. If it is the exact one, it must reject the other paths
+ * instead of letting them fall through to a shorter route.
  */
 function sharesAddress(address: RouteAddress, all: readonly Router[]): boolean {
 	const rivals = all.flatMap(({ matches }) => matches.filter((match) => hasAddress(match, address)));
@@ -109,11 +114,16 @@ function sharesAddress(address: RouteAddress, all: readonly Router[]): boolean {
  * router would win.
  */
 function applyPriorities(claim: Claim, address: RouteAddress, all: readonly Router[]): Claim | [] {
-	const own = routersBehind(claim.instance, address);
+	const ownRouters = routersBehind(claim.instance, address);
 	const scheme = address.scheme === "https" ? "https" : "http";
-	const results = own.map(({ router, match }) => ({ router, ...compareRouters({ ...router, scheme }, match, all) }));
+	const results = ownRouters.map(({ router, match }) => ({
+		router,
+		...compareRouters({ ...router, scheme }, match, all),
+	}));
 
 	let result = claim;
+	// `closedBy` is a router that protected all of these requests in Traefik in a way that this claim does not.
+	// `replacedBy` is a router that received them all.
 	for (const { router, closedBy, replacedBy } of results) {
 		// Drop the claim, so that the router's HTTPS route redirects HTTP.
 		if (closedBy !== undefined && scheme === "http" && router.scheme === "https") return [];
@@ -123,6 +133,8 @@ function applyPriorities(claim: Claim, address: RouteAddress, all: readonly Rout
 		result = withWarning(result, text);
 	}
 
+	// Restrict the claim's paths: `except` lists the prefixes that another router protects, and `only` the exact
+	// spellings that it may serve, where an empty list allows all.
 	const sorted = (paths: readonly string[]) => [...new Set(paths)].sort();
 	const except = sorted(results.flatMap((each) => each.except));
 	const only = results.some((each) => each.only === undefined)

@@ -3,12 +3,15 @@ import type { UserList } from "../options/auth-users.ts";
 import type { RouteOptions } from "../options/list.ts";
 import type { Claim } from "./labels.ts";
 
-/** The record of the service that owns an address. */
+/** The KV record that says which service owns an address. */
 export interface Owner {
 	readonly Service: string;
-	/** One of its addresses, for balancers that start while it has no instance. */
+	/**
+	 * One of the addresses of this place, so that a balancer that starts while the service has no instance can restore
+	 * the route.
+	 */
 	readonly Address: string;
-	/** The scope of an address with callers. */
+	/** For an internal name with `ROUTE_CALLERS`, the Compose project that the address belongs to. */
 	readonly Project?: string;
 	readonly Primary?: Primary;
 }
@@ -41,9 +44,9 @@ export interface RouteSettings {
 	readonly partials: ReadonlySet<string>;
 }
 
-/** The situation in which a route lost its last instances. */
+/** Describes who served a route when it lost its last instances, so that a renamed service can be recognized. */
 export interface Departure {
-	/** Their names, from `instanceName`. */
+	/** The names of those instances, from `instanceName`. */
 	readonly instances: readonly string[];
 	/** The other services that were already waiting for the address. */
 	readonly rivals: readonly string[];
@@ -61,35 +64,42 @@ export interface Route {
 	readonly service: string;
 	/** The number of its backend, which never changes. */
 	readonly number: number;
-	/** The claims of its service. Those with a problem get no requests. */
+	/**
+	 * The claims of its service, each of which is an instance's request to serve this address. Those with a problem get
+	 * no requests.
+	 */
 	readonly claims: readonly Claim[];
 	/**
-	 * The options of the deciding instance, plus the protection of the others. Without instances, the last options are
-	 * kept.
+	 * The options of the primary or else the newest usable instance, plus the protection of the others. Without
+	 * instances, the last options are kept.
 	 */
 	readonly options: RouteOptions;
-	/** Its last few different options. HAProxy applies one of them until its next reload. */
+	/** The last few options that it had before. HAProxy still applies one of them until its next reload. */
 	readonly previousOptions: readonly RouteOptions[];
+	/** Set if the route only redirects to another address. */
 	readonly redirectTo: RouteAddress | undefined;
-	/** The time since which the service has had no instance with this address. */
+	/** The time since which the service has had no instance with this address; undefined while it has one. */
 	readonly vacantSinceMs: number | undefined;
 	readonly departure?: Departure;
-	/** Whether its owner was recorded while it had no instance. Deleting that record removes the route. */
+	/**
+	 * For a route without instances: whether it has an owner record. If that record is then deleted, the route is
+	 * removed.
+	 */
 	readonly wasRecorded?: boolean;
-	/** Absent if all instances share the requests. */
+	/** The one instance that gets all connections. Absent if all instances share the requests. */
 	readonly primary?: Primary | undefined;
 	/** If false, requests get 503 immediately. */
 	readonly isAvailable: boolean;
 }
 
 export interface RouteTable {
-	/** By key. */
+	/** The routes, by `Route.key`. */
 	readonly routes: ReadonlyMap<string, Route>;
 	/** Claims without a route, each with its problem. */
 	readonly refused: readonly Claim[];
 	/** The backend numbers of the forward auth services that routes use. */
 	readonly authServices: ReadonlyMap<string, number>;
-	/** Number of backends, including spare ones. */
+	/** The number of backends, including spare ones. */
 	readonly backendCount: number;
 	/** The owner records that should be stored. */
 	readonly owners: ReadonlyMap<string, Owner>;

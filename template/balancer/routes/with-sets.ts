@@ -6,6 +6,10 @@ import { withLoginOrder } from "./login-order.ts";
 import { isPrivate } from "./private-names.ts";
 import { withAllMiddlewares } from "./traefik-middlewares.ts";
 
+/**
+ * Limits the option sets of one route. An option set is a named group of route options in the KV store. A route
+ * includes one with `ROUTE_USE`, and sets can include each other.
+ */
 const setsMax = 100;
 
 type Sets = ReadonlyMap<string, OptionSet>;
@@ -17,8 +21,9 @@ type NamedSets = readonly (readonly [name: string, set: OptionSet])[];
  */
 export function withSets(texts: ReadonlyMap<string, string>, partials: ReadonlySet<string>): (claim: Claim) => Claim {
 	const sets = new Map([...texts].map(([name, text]) => [name, parseSet(text)]));
-	// The set for a Traefik middleware named `default` is called `traefik-default`, but its partial keeps the name
-	// `default`.
+	// The name `default` is taken by the set for all routes, so a Traefik middleware of that name is translated to
+	// `traefik-default`. If the user has written it as a partial instead, that partial is still called `default`, so add
+	// a set that refers to it.
 	if (partials.has(defaultSet) && !sets.has("traefik-default"))
 		sets.set("traefik-default", { options: { use: [defaultSet] } });
 
@@ -49,17 +54,21 @@ function applySets(claim: Claim, address: RouteAddress, all: Sets, partials: Rea
 		if (problem !== undefined) return { ...claim, problem: `the set ${name} cannot be used: ${problem}` };
 
 	const layers = sets.map(([name, { options }]) => ({ from: `set ${name}`, options }));
-	// An allow list that applies to all routes must not expose private names.
+
+	// An allow list replaces the rule that only private networks may use a private name. If the list comes only from the
+	// default set, that would expose the name by accident, so restore the rule as an additional list.
 	const staysPrivate = [claim, ...chosen.map(([, set]) => set)].every(({ options }) => isPrivate({ address, options }));
 	if (staysPrivate && layers.some(({ options }) => options.allow))
 		layers.push({ from: "private name", options: { allow: [["lan", "tailscale"]] } });
 
 	const { options, origins } = mergeLayers([...layers, { from: "label", options: claim.options }], address);
 	const { use: names = [], ...others } = options;
-	// A name that is neither a set nor a partial is kept, so that it disables the route.
+	// Remove the sets from `use`, because they have been applied. A name that is neither a set nor a partial is kept, so
+	// that it disables the route.
 	const use = names.filter((name) => partials.has(name) || !all.has(name));
 	const result = { ...claim, options: { ...others, ...(use.length > 0 && { use }) }, origins };
 
+	// These two steps only affect claims that were translated from Traefik.
 	const optionsOf = (name: string) => resolveSets([name], all).map(([, set]) => set.options);
 	const withMiddlewares = withAllMiddlewares(result, [...layers, claim]);
 	const ordered = withLoginOrder(withMiddlewares, address, {
@@ -73,15 +82,15 @@ function applySets(claim: Claim, address: RouteAddress, all: Sets, partials: Rea
 }
 
 /**
- * Merges layers of options. A later layer wins, even with a value that turns an option off, unless the option's values
- * accumulate.
+ * Merges layers of options, and records which layers each option came from. A later layer wins, even with a value that
+ * turns an option off. The exception is an option with an `add` function, whose values accumulate.
  */
 function mergeLayers(layers: readonly { from: string; options: RouteOptions }[], { scheme }: RouteAddress) {
 	const options: Record<string, unknown> = {};
 	const origins = new Map<string, readonly string[]>();
 	for (const { key, add, worksWithTcp, refuses } of allOptions) {
-		// HTTP options do not apply to TCP connections. Options that reject clients are kept anyway, so that they disable
-		// the route.
+		// Skip the HTTP options for a TCP route. Options that reject clients are kept anyway, so that the route is disabled
+		// instead of being served without its protection.
 		if (!scheme.startsWith("http") && !worksWithTcp && refuses !== "clients") continue;
 
 		for (const { from, options: later } of layers.filter((layer) => key in layer.options)) {

@@ -7,35 +7,39 @@ import { type Claim, parseClaims } from "../routes/labels.ts";
 import { type FollowContext, followQuery } from "./following.ts";
 import { createServiceListQuery, isPermanentRejection, type ListedServices } from "./service-list.ts";
 
-/** How long instances are kept after the agent has lost its data. */
+/**
+ * How long a service's previous instances are kept if it suddenly has none, and the agent seems to have lost its data.
+ */
 const emptyHoldMs = 60_000;
 /** The agent's limit for the number of services in one request. */
 const servicesPerRead = 64;
-/** The number of such requests that run at the same time. */
+/** The number of those requests that may run at the same time. */
 const concurrentReads = 3;
-/** This pause is short, because it delays the changes of all services. */
+/** The pause between reads during a burst of changes. It is short, because it delays the changes of all services. */
 const burstPauseMs = 20;
 
 interface FollowedService {
 	readonly name: string;
+	/** Delays an empty result by `emptyHoldMs` if the agent seems to have lost its data. */
 	readonly hold: EmptyHold;
 	/** Whether the service list indicates that it may have routes. */
 	isRouted: boolean;
-	/** Its index in the service list; 0 if it is not listed. */
+	/** The Raft index of its last change, according to the service list; 0 if it is not listed. */
 	index: number;
 	/** Aborts the service's own blocking query, if it has one. */
 	ownQuery: AbortController | undefined;
 	/** The instances in the agent's last response; undefined until the first response. */
 	reported: readonly RouteInstance[] | undefined;
-	/** The same instances after passing through `trusted`, which is how routes use them. */
+	/** The same instances after `applyTrust` has corrected their addresses and statuses. Routes use these. */
 	instances: readonly RouteInstance[];
+	/** The addresses that those instances request in their labels. */
 	claims: readonly Claim[];
 }
 
 /**
  * Follows the instances of the services that have routes. One blocking query reports which services have changed, and
- * those are then read in batches. A service gets its own blocking query if the agent does not support that, or if the
- * token may hide its instances.
+ * those are then read in batches. A service gets its own blocking query instead if the agent does not support this, or
+ * if ACLs may be hiding its instances from the batch.
  */
 export class RoutedServices {
 	readonly #following: FollowContext;
@@ -43,10 +47,12 @@ export class RoutedServices {
 	readonly #trusted: (instance: RouteInstance) => RouteInstance;
 	/** Keyed by lowercase name, because the catalog is case-insensitive. */
 	readonly #services = new Map<string, FollowedService>();
+	/** The loops of the services that have their own blocking query. */
 	readonly #running = new Set<Promise<void>>();
 	/** The services that have changed and have not been read yet. */
 	readonly #due = new Set<FollowedService>();
 	#isListed = false;
+	/** The lowercase names from `alsoFollow`. */
 	#extra: ReadonlySet<string> = new Set();
 	#isComplete = false;
 
@@ -60,11 +66,13 @@ export class RoutedServices {
 	async run(): Promise<void> {
 		const list = createServiceListQuery(this.#following, this.#readsFabioTags);
 
-		// The instances are read as part of the query, so that a failure retries both.
+		// The instances are read inside the list's query function, so that a failure to read them retries the list too.
 		const read = async (query: WatchQuery): Promise<ReadResult<undefined>> => {
 			const response = await list(query);
-			// A query with index 0 rereads everything, because after an outage the same index can mean a different state.
-			if (response.index >= query.index) await this.#applyList(response.value, query.index === 0);
+			// If the index has gone backwards, the response is ignored and the watch starts over with index 0. All services
+			// are then read again, because after an outage the same index can stand for a different state.
+			const readsAll = query.index === 0;
+			if (response.index >= query.index) await this.#applyList(response.value, readsAll);
 			return { ...response, value: undefined };
 		};
 
@@ -77,7 +85,7 @@ export class RoutedServices {
 		await Promise.all(this.#running);
 	}
 
-	/** Whether every service of the first list has been read. */
+	/** Whether the service list and every service in it have been read. Once true, it stays true. */
 	get isComplete(): boolean {
 		this.#isComplete ||= this.#isListed && [...this.#services.values()].every(({ reported }) => reported !== undefined);
 		return this.#isComplete;
@@ -93,12 +101,12 @@ export class RoutedServices {
 		return this.#services.get(service.toLowerCase())?.instances ?? [];
 	}
 
-	/** Returns all instances as the agent has reported them. */
+	/** Returns all instances as the agent has reported them, before `applyTrust`. */
 	answered(): readonly RouteInstance[] {
 		return [...this.#services.values()].flatMap(({ reported }) => reported ?? []);
 	}
 
-	/** Called when `trusted` may return different results. */
+	/** Passes all instances through `applyTrust` again. Call it whenever that function may return different results. */
 	trustChanged(): void {
 		for (const followed of this.#services.values()) this.#derive(followed);
 	}
@@ -114,7 +122,7 @@ export class RoutedServices {
 		followed.claims = instances.flatMap((instance) => parseClaims(instance, this.#readsFabioTags));
 	}
 
-	/** Sets the services to follow even though they have no route. */
+	/** Sets the services to follow even though they have no route, such as forward auth services. */
 	alsoFollow(services: Iterable<string>): void {
 		const names = [...services];
 		this.#extra = new Set(names.map((name) => name.toLowerCase()));
@@ -122,7 +130,8 @@ export class RoutedServices {
 	}
 
 	#add(name: string): FollowedService {
-		const hold = new EmptyHold(this.#following.clock, emptyHoldMs, false);
+		const hadInstances = false;
+		const hold = new EmptyHold(this.#following.clock, emptyHoldMs, hadInstances);
 		const followed = {
 			name,
 			hold,
@@ -146,6 +155,7 @@ export class RoutedServices {
 			this.#dropIfUnused(followed);
 		};
 
+		// A followed service that is missing from a full list no longer exists.
 		const missing = new Set(isWhole ? this.#services.values() : []);
 		for (const { name, index, isRouted } of services) {
 			const followed = this.#services.get(name.toLowerCase()) ?? (isRouted ? this.#add(name) : undefined);
@@ -153,17 +163,22 @@ export class RoutedServices {
 			missing.delete(followed);
 			update(followed, index, isRouted);
 		}
-		for (const followed of missing) update(followed, 0, false);
+		const unlisted = { index: 0, isRouted: false };
+		for (const followed of missing) update(followed, unlisted.index, unlisted.isRouted);
 
 		const waiting = [...this.#due];
 		const work = async () => {
 			while (waiting.length > 0) await this.#readBatch(waiting.splice(0, servicesPerRead));
 		};
-		// Wait for all reads even if one fails, because a late response could overwrite a newer one.
+		// Wait for all reads even if one fails. Otherwise, the retry could start while a read is still running, and that
+		// read's late response could overwrite a newer one.
 		for (const result of await Promise.allSettled(Array.from({ length: concurrentReads }, work)))
 			if (result.status === "rejected") throw result.reason;
 	}
 
+	/**
+	 * Reads several services in one request. If the agent rejects it, each service falls back to its own blocking query.
+	 */
 	async #readBatch(services: readonly FollowedService[]): Promise<void> {
 		const { client, signal } = this.#following;
 		for (const followed of services) {
@@ -180,12 +195,15 @@ export class RoutedServices {
 		for (const [at, followed] of services.entries()) {
 			if (!this.#due.delete(followed)) continue;
 			const found = response?.value[at];
-			const mayHide = found?.Filtered === true || (found?.Instances.length === 0 && response?.deniesByDefault === true);
+			// With a default-deny policy, an empty result may mean that the token cannot read the service.
+			const isSuspiciouslyEmpty = found?.Instances.length === 0 && response?.deniesByDefault === true;
+			const mayHide = found?.Filtered === true || isSuspiciouslyEmpty;
 			if (found === undefined || mayHide) this.#followSeparately(followed);
 			else this.#applyEntries(followed, found.Instances, found.Index);
 		}
 	}
 
+	/** Starts a blocking query for this service alone, unless it already has one. */
 	#followSeparately(followed: FollowedService): void {
 		const { client, onError, onChange } = this.#following;
 		this.#due.delete(followed);
@@ -197,7 +215,8 @@ export class RoutedServices {
 		const handleError: FollowContext["onError"] = (what, message) => {
 			onError(what, message);
 			if (message === undefined || followed.reported !== undefined) return;
-			// One service that cannot be read must not keep the others from being served.
+			// Treat a service whose first read has failed as empty. Otherwise `isComplete` would stay false, and no other
+			// service would be served.
 			followed.reported = [];
 			onChange();
 		};
@@ -235,8 +254,9 @@ export class RoutedServices {
 	}
 
 	/**
-	 * Keeps a service that still has claims, because the list may be ahead of the service's own response, and that
-	 * response is ignored for a while if the agent has lost its data.
+	 * Stops following a service that no longer has routes. A service that still has claims is kept until its own response
+	 * removes them. That response may arrive later than the list, and is ignored for a while if the agent has lost its
+	 * data.
 	 */
 	#dropIfUnused(followed: FollowedService): void {
 		const { name, claims, isRouted } = followed;
@@ -246,6 +266,7 @@ export class RoutedServices {
 		this.#services.delete(name.toLowerCase());
 		this.#due.delete(followed);
 		this.#following.onError(`the service ${name}`, undefined);
+		// This may have been the last service that `isComplete` was waiting for.
 		if (!this.#isComplete) this.#following.onChange();
 	}
 }

@@ -9,21 +9,24 @@ export interface FollowContext {
 	readonly waitMs: number;
 	readonly signal: AbortSignal;
 	readonly onChange: () => void;
-	/** Called with a message when a read has failed and will be retried, and with undefined when it succeeds. */
+	/**
+	 * Called with a message when a read has failed and will be retried, and with undefined when it succeeds. `subject`
+	 * names what was read, such as "the service web".
+	 */
 	readonly onError: (what: string, message: string | undefined) => void;
 }
 
-/** These pauses are short, because the balancer misses every change during a pause. */
+/** The pauses between retries. They are short, because the balancer sees no changes during a pause. */
 const backoff = { firstMs: 100, maxMs: 5_000 };
 /**
- * A failure is reported until the next response arrives, so the query after a failure waits only this long for a
- * change.
+ * The first query after a failure blocks only this long. The failure stays reported until a response arrives, which
+ * with the usual wait time could take minutes.
  */
 const waitAfterFailureMs = 1_000;
 
 /**
- * Yields the results of a blocking query until the signal is aborted. Failures are reported under the name `what`, and
- * retried.
+ * Yields the results of a blocking query until the signal is aborted. Failures are retried, and are reported to
+ * `onError` under the name `subject`.
  */
 export async function* followQuery<Value>(
 	{ clock, random, waitMs, signal, onError }: Omit<FollowContext, "onChange">,

@@ -3,10 +3,10 @@ import { isNotListening } from "../../../lib/haproxy/index.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
 import { listeningFailure } from "./listeners.ts";
 
-/** The HAProxy that replies on the socket in the data directory. */
+/** The running HAProxy, reached through its Runtime API socket in the data directory. */
 export interface RunningProxy {
 	ask(command: string): Promise<string>;
-	/** Returns undefined until HAProxy has replied. */
+	/** Returns whether HAProxy has loaded this backend, or undefined until HAProxy has replied. */
 	knowsBackend(name: string): boolean | undefined;
 }
 
@@ -17,8 +17,8 @@ interface Listener {
 }
 
 /**
- * Tests the ports that are added while the balancer is running, because HAProxy rejects its whole configuration if it
- * cannot bind one of them.
+ * Checks whether a port is free before it is added to the configuration of a running balancer, because HAProxy rejects
+ * its whole configuration if it cannot bind one of its ports. A port that HAProxy itself already uses counts as free.
  */
 export class FreePorts {
 	readonly #proxy: RunningProxy;
@@ -65,6 +65,7 @@ export class FreePorts {
 /** Returns whether the running HAProxy has this frontend; undefined if HAProxy is running but has not replied. */
 export async function hasFrontend(proxy: RunningProxy, frontend: string): Promise<boolean | undefined> {
 	try {
+		// The arguments select the statistics of all frontends.
 		return (await proxy.ask("show stat -1 1 -1")).includes(`\n${frontend},`);
 	} catch (error) {
 		if (isNotListening(error)) return false;

@@ -13,12 +13,14 @@ import { GateIndex } from "../routes/deployment-gates.ts";
 import type { RouteInstance } from "../routes/instance.ts";
 import { type FollowContext, followQuery } from "./following.ts";
 
-/** This pause is short, because it delays the rollback from a bad version. */
+/**
+ * The pause between reads during a burst of changes. It is short, because it delays the rollback from a bad version.
+ */
 const burstPauseMs = 10;
 
 export type ProjectGates = readonly (readonly [project: string, gates: Gates])[];
 
-/** Follows the records in which `disco deploy` specifies which containers may get requests. */
+/** Follows the gates: the KV records in which `disco deploy` specifies which containers may get requests. */
 export class DeploymentGates {
 	/** False until the agent has responded. */
 	isRead = false;
@@ -53,19 +55,23 @@ export class DeploymentGates {
 		if (this.#projects.length === 0) return instance;
 
 		const { Node, ID, Meta, OnceStarted } = instance;
+		// Without the container marker, take the name from a registrator-style ID, `HOST:CONTAINER:PORT`.
 		const container = Meta[containerKey]?.split(":").at(-1) ?? ID.split(":")[1] ?? "";
 		const Gate = this.#index.gate(container, Node);
 		const gated = Gate === undefined ? instance : { ...instance, Gate };
 
+		// Once `disco deploy` has seen the health command pass, Docker's `starting` status is ignored.
 		return this.#index.isHealthy(container, Node) ? { ...gated, ...OnceStarted, HasStarted: true } : gated;
 	}
 }
 
+/** Returns the gates that are stored in a project's deployment lock, or an empty list for any other key. */
 function parseLock(pair: KvPair): ProjectGates {
 	const project = parseDeploymentKey(pair.Key, "lock");
 	const gates = project === undefined ? undefined : parseProgress(kvText(pair))?.Gates;
 	if (project === undefined || gates === undefined) return [];
 
-	// Without a session, the command is gone and could never release the containers that it held.
+	// If no session holds the lock, `disco deploy` has exited and will never release the containers that it held, so
+	// ignore its holds.
 	return [[project, pair.Session ? gates : { ...gates, Held: [] }]];
 }

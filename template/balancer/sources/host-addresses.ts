@@ -3,11 +3,15 @@ import { hostAddressReader } from "../../dependencies/index.ts";
 import type { RouteInstance } from "../routes/instance.ts";
 
 const pollMs = 5_000;
-/** When there are no hosts, the loop wakes up together with the other polls. */
+/**
+ * The polling interval while there are no host names. It is aligned with the balancer's other timers, so that an idle
+ * process wakes up less often.
+ */
 const idleMs = 4_000;
 const hostName = /^[\w.-]{1,253}$/;
 
 interface Host {
+	/** Looks up the host's current address. */
 	readonly read: () => Promise<string>;
 	/** Empty while the name has no address. */
 	address: string;
@@ -28,7 +32,8 @@ export class HostAddresses {
 	/** Returns the instance with an IP address. Until its host name resolves, the instance counts as critical. */
 	resolved(instance: RouteInstance): RouteInstance {
 		const name = instance.Address;
-		if (/^[\d.]+$/.test(name) || !hostName.test(name)) return instance;
+		const isHostName = !/^[\d.]+$/.test(name) && hostName.test(name);
+		if (!isHostName) return instance;
 
 		const host = this.#hosts.get(name) ?? { read: this.#createReader(name), address: "" };
 		if (!this.#hosts.has(name)) void this.#lookUp(host);
@@ -43,6 +48,7 @@ export class HostAddresses {
 		while (!signal.aborted) {
 			const names = new Set(this.#hosts.size === 0 ? [] : inUse().map(({ Address }) => Address));
 			for (const name of this.#hosts.keys()) if (!names.has(name)) this.#hosts.delete(name);
+
 			// Do not await the lookups, because an unresponsive name server must not delay other hosts or the program's exit.
 			for (const host of this.#hosts.values()) if (!host.isBusy) void this.#lookUp(host);
 			await pause(this.#hosts.size > 0 ? pollMs : untilBeatMs(idleMs, clock), clock, signal);

@@ -8,14 +8,18 @@ import { hostPort } from "../../../lib/net/ip-address.ts";
 import type { RoutesConfig } from "../../config/index.ts";
 
 /**
- * Returns a problem if another program is using one of the ports. HAProxy or nginx itself reports other reasons why it
- * cannot listen.
+ * Returns a problem if another program is using one of the balancer's ports. Other reasons why a port cannot be opened
+ * are ignored here, because HAProxy or nginx reports them.
  */
 export async function portProblem(config: RoutesConfig): Promise<ToolProblem | undefined> {
 	const { bind, httpPort, httpsPort, tcpPorts, namesOnly, http3 } = config;
-	const ports = (namesOnly ? [httpPort] : [httpPort, httpsPort, ...tcpPorts]).map((port) => ({ port, isUdp: false }));
+	const tcpListeners = (namesOnly ? [httpPort] : [httpPort, httpsPort, ...tcpPorts]).map((port) => ({
+		port,
+		isUdp: false,
+	}));
+	const udpListeners = http3 ? [{ port: httpsPort, isUdp: true }] : [];
 
-	for (const { port, isUdp } of http3 ? [...ports, { port: httpsPort, isUdp: true }] : ports) {
+	for (const { port, isUdp } of [...tcpListeners, ...udpListeners]) {
 		for (const host of bind) {
 			if ((await listeningFailure(host, port, isUdp)) !== "EADDRINUSE") continue;
 			return {

@@ -7,8 +7,8 @@ export interface LocalView extends Omit<LocalContainers, "services"> {
 }
 
 /**
- * Asks disco-edge's PID 1 for the containers, or waits for their next change. Returns undefined if the signal is
- * aborted.
+ * Requests this machine's containers from disco-edge's PID 1. The first call returns the current list, and later calls
+ * wait for it to change. Returns undefined if the signal is aborted.
  */
 export async function nextLocalView(signal: AbortSignal): Promise<LocalView | undefined> {
 	sendToParent({ kind: "next-containers" });

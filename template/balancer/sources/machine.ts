@@ -18,7 +18,9 @@ const portPollMs = 500;
 /** The facts on which the rendered file depends, besides routes and settings. */
 export interface MachineState {
 	readonly partials: PartialDirectory;
+	/** The networks that may use private names. */
 	readonly privateNetworks: readonly string[];
+	/** Whether this process's standard output is a socket. */
 	readonly outputIsSocket: boolean;
 	readonly nginxProxyFiles: NginxProxyFiles;
 }
@@ -42,7 +44,7 @@ export class Machine {
 	quicProblem: ToolProblem | undefined;
 	#problem: ToolProblem | undefined;
 
-	/** Error: `CONFIG_UNREADABLE`. */
+	/** Reads the initial state. Throws `CONFIG_UNREADABLE` if the partials directory cannot be read. */
 	constructor(config: RoutesConfig, waitsForPorts: boolean, deps: Dependencies) {
 		this.#config = config;
 		this.#deps = deps;
@@ -54,7 +56,7 @@ export class Machine {
 		return this.#state;
 	}
 
-	/** Whether the balancer may be started. */
+	/** Whether the ports have been found to be free, so that HAProxy or nginx may be started. */
 	get hasPorts(): boolean {
 		return this.#hasPorts;
 	}
@@ -105,10 +107,12 @@ export class Machine {
 		}
 	}
 
+	/** Sets or clears the current problem, and logs it if it is new. */
 	#report(problem: ToolProblem | undefined): void {
-		if (problem !== undefined && problem.Text !== this.#problem?.Text)
+		const hasChanged = problem?.Text !== this.#problem?.Text;
+		if (hasChanged && problem !== undefined)
 			this.#deps.log.error([problem.Text, problem.Advice ?? []].flat().join("; "));
-		if (problem?.Text !== this.#problem?.Text) this.#deps.activity.notify();
+		if (hasChanged) this.#deps.activity.notify();
 		this.#problem = problem;
 	}
 }

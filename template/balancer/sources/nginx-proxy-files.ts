@@ -8,7 +8,10 @@ import { type Claim, withWarning } from "../routes/labels.ts";
 const defaultDir = "/etc/nginx";
 const entriesMax = 10_000;
 
-/** The files with which nginx-proxy protected hosts. Only their names are read. */
+/**
+ * The files in nginx-proxy's directories. nginx-proxy protected a host if a file with the host's name existed, so the
+ * balancer checks for such files to avoid serving that host without protection. Only their names are read.
+ */
 export interface NginxProxyFiles {
 	/** The file paths, keyed by lowercase names such as `htpasswd/shop.example.com`. */
 	readonly paths: Readonly<Record<string, string>>;
@@ -18,7 +21,10 @@ export interface NginxProxyFiles {
 	readonly problem: string | undefined;
 }
 
-/** Lists the `-certificates` directory, and nginx-proxy's directories next to it and in their default location. */
+/**
+ * Lists the files in nginx-proxy's directories `certs`, `htpasswd` and `vhost.d`. It searches their default location,
+ * and also next to the `-certificates` directory, which counts as `certs`.
+ */
 export function listNginxProxyFiles(certificatesDir: string | undefined): NginxProxyFiles {
 	const given = certificatesDir === undefined ? [] : [resolve(certificatesDir)];
 	const dirs = [join(defaultDir, "certs"), ...given].flatMap((certs) => [
@@ -47,15 +53,21 @@ export function listNginxProxyFiles(certificatesDir: string | undefined): NginxP
 	return { paths, hasDirs, problem };
 }
 
-/** Disables a claim that was translated from nginx-proxy if one of nginx-proxy's files protected it. */
+/**
+ * Disables a claim that was translated from nginx-proxy if one of nginx-proxy's files protected its address. For other
+ * differences from nginx-proxy, it adds a warning.
+ */
 export function withNginxProxyFiles(claim: Claim, files: NginxProxyFiles): Claim {
 	const { instance, address } = claim;
 	if (address === undefined || claim.problem !== undefined) return claim;
 
 	const { host, scheme } = address;
+	// The marks are the nginx-proxy settings that the registrator has recorded. Without them, the claim is not from
+	// nginx-proxy.
 	const marks = nginxProxyMarks(instance.Meta);
 	if (marks === undefined) {
-		// This is only a warning, because other tools use this file name for a certificate chain.
+		// In nginx-proxy, `HOST.ca.crt` required client certificates. Here it only causes a warning, because other tools
+		// use the same file name for a certificate chain.
 		const file = scheme === "https" ? files.paths[`certs/${host}.ca.crt`] : undefined;
 		return file ? withWarning(claim, `${file} does not make the balancer require client certificates`) : claim;
 	}
@@ -65,19 +77,24 @@ export function withNginxProxyFiles(claim: Claim, files: NginxProxyFiles): Claim
 
 	const certificate = findCertificate(host, marks, files);
 	const hasHttps = instance.Meta["route"]?.split(",").some((each) => each.split("/")[0] === host);
-	const warnings = [
-		certificate &&
-			!hasHttps &&
+	const warnings: string[] = [];
+	if (certificate && !hasHttps)
+		warnings.push(
 			`it is served only over plain HTTP, although ${certificate} turned on HTTPS in nginx-proxy; set CERT_NAME`,
-		!files.hasDirs &&
+		);
+	if (!files.hasDirs)
+		warnings.push(
 			`nginx-proxy's files may have protected it; mount nginx-proxy's directories certs, htpasswd and vhost.d in ${defaultDir}, or empty ones if there were none`,
-	];
+		);
 
 	const sendsHsts = marks.hasDefaultHsts && scheme === "https";
 	const served: Claim = sendsHsts ? { ...claim, options: { ...claim.options, defaultHsts: true } } : claim;
-	return warnings.filter((text) => typeof text === "string").reduce(withWarning, served);
+	return warnings.reduce<Claim>(withWarning, served);
 }
 
+/**
+ * Returns the certificate that nginx-proxy would have used: the host's own, that of its parent domain, or the default.
+ */
 function findCertificate(host: string, marks: NginxProxyMarks, files: NginxProxyFiles): string | undefined {
 	const names = [host, host.slice(host.indexOf(".") + 1), "default"].map((name) => `certs/${name}.crt`);
 	return marks.ignoresCertificates ? undefined : firstExisting(files, names);
@@ -90,6 +107,7 @@ function findLostProtection(
 	marks: NginxProxyMarks,
 	files: NginxProxyFiles,
 ): string | undefined {
+	// nginx-proxy names the files for a single path `HOST_HASH`.
 	const place = `${host}_${marks.pathHash}`;
 
 	const ca = firstExisting(files, [`certs/${host}.ca.crt`, "certs/ca.crt"]);
@@ -102,6 +120,7 @@ function findLostProtection(
 		return `${users} makes nginx-proxy ask for a password; store the users in a list, and set SERVICE_ROUTE_AUTH`;
 	}
 
+	// Files in `vhost.d` contain arbitrary nginx configuration, which may restrict access.
 	const locations = [host, place, "default"].map((name) => `${name}_location`);
 	const overrides = [place, ...(path === "" ? [host] : [])].map((name) => `${name}_location_override`);
 	const settings = firstExisting(

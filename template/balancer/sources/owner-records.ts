@@ -6,7 +6,8 @@ import { ownedAddress, placeName } from "../routes/ownership.ts";
 import type { Owner, Primary } from "../routes/types.ts";
 
 /**
- * Replaces slashes with commas, which a place never contains. With slashes, a host's key would also be a KV directory.
+ * Returns the KV key of the record that says which service owns a place (an address without its scheme). Slashes become
+ * commas, which a place never contains. Otherwise, the key of a host would also be the KV directory of its paths.
  */
 export function ownerKey(place: string): string {
 	return routeKeys.owners + place.replaceAll("/", ",");
@@ -16,7 +17,10 @@ export function placeOfKey(key: string): string {
 	return key.slice(routeKeys.owners.length).replaceAll(",", "/");
 }
 
-/** Returns undefined for a record that was not written by a balancer. The next claim replaces such a record. */
+/**
+ * Parses an owner record. Returns undefined if it is malformed or does not match its key, in which case it is
+ * overwritten when a service next claims the address.
+ */
 export function parseOwner(pair: KvPair): Owner | undefined {
 	try {
 		const fields = (JSON.parse(kvBytes(pair).toString()) ?? {}) as Record<string, unknown>;

@@ -3,7 +3,10 @@ import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 
-/** The template includes these partials itself, so `ROUTE_USE` cannot refer to them. */
+/**
+ * A partial is a file with a user's additions to the built-in template. The template includes these three by itself, so
+ * `ROUTE_USE` cannot refer to them.
+ */
 const sections = new Set(["global", "frontend", "backend"]);
 const filesMax = 10_000;
 
@@ -15,7 +18,7 @@ export interface PartialDirectory {
 	readonly checksum: string;
 }
 
-/** Error: `CONFIG_UNREADABLE`. */
+/** Lists the partials directory, and computes its checksum. Error: `CONFIG_UNREADABLE`. */
 export function readPartialDir(dir: string | undefined): PartialDirectory {
 	if (dir === undefined) return { files: [], checksum: "" };
 	try {
@@ -27,6 +30,9 @@ export function readPartialDir(dir: string | undefined): PartialDirectory {
 	}
 }
 
+/**
+ * Appends a line for each entry below `dir`. A file's line includes its size and times, so it changes with the file.
+ */
 function addStates(dir: string, states: string[]): void {
 	for (const name of listVisible(dir)) {
 		const path = join(dir, name);

@@ -14,20 +14,26 @@ import { isPermanentRejection } from "./service-list.ts";
 
 /** The pause after a record could not be written. */
 const retryMs = 5_000;
-/** The pause after losing a race against another balancer, so that its records can arrive. */
+/** The pause after another balancer has written a record first, which gives that record time to arrive here. */
 const conflictMs = 200;
 /**
- * Each write makes all balancers reread all owners. So the more owners there are, the longer a write is delayed, to
- * batch it with others and to let its route be served first.
+ * Writes are delayed by this much per owner record, up to `delayMsMax`. Each write makes all balancers reread all
+ * records, so the more there are, the more it pays to batch writes and to serve the new route first.
  */
 const delayMsPerOwner = 0.1;
 const delayMsMax = 500;
 /** The maximum number of operations in a transaction. */
 const writesMax = 64;
-/** Stands in for the default set if the token may be hiding it, because that set may protect all routes. */
+/**
+ * Stands in for the default option set if ACLs may be hiding it. It disables all routes, because the real set may
+ * protect them.
+ */
 const hiddenSet = `problem=the balancer's token needs key:read for all keys in ${routeKeys.options}`;
 
-/** Follows the KV keys that affect routes, and writes the owner records. */
+/**
+ * Follows the KV keys that affect routes: user lists, option sets, reservations and owners. It also writes the owner
+ * records, which say which service owns each place (an address without its scheme).
+ */
 export class StoredRecords {
 	readonly #following: FollowContext;
 	#users: RouteRecords["users"] | undefined;
@@ -36,15 +42,19 @@ export class StoredRecords {
 	#owners: RouteRecords["owners"] | undefined;
 	/** The `ModifyIndex` of each owner's key. */
 	#indexes: ReadonlyMap<string, number> = new Map();
-	/** The index with which a write has already been sent, by place. */
+	/**
+	 * For each place with a write whose result has not been read back yet, the index that its check-and-set used. This
+	 * prevents the write from being sent twice.
+	 */
 	readonly #sent = new Map<string, number>();
+	/** The owners according to the last route table. */
 	#wanted: RouteRecords["owners"] = new Map();
 	/**
-	 * The stored owners from which the wanted ones were computed. A newer record, such as one from `disco routes move`,
-	 * is not overwritten.
+	 * The owners that were stored when that table was built. A record that has changed since then, for example through
+	 * `disco routes move`, is not overwritten.
 	 */
 	#basis: RouteRecords["owners"] | undefined;
-	/** The records that the last table no longer has. */
+	/** The stored records that the last table no longer has, which are waiting to be deleted. */
 	readonly #released = new Set<Owner>();
 	#writing: Promise<void> | undefined;
 	/** Resolves when the current series of transactions has finished. */
@@ -85,6 +95,7 @@ export class StoredRecords {
 		return new Map([...(this.#owners ?? [])].filter(([, owner]) => !this.#released.has(owner)));
 	}
 
+	/** Follows the keys below `prefix`, and calls `apply` with their names and values whenever they have changed. */
 	async #follow(
 		prefix: string,
 		take: (pairs: readonly (readonly [string, KvPair])[], isFiltered: boolean) => void,
@@ -94,8 +105,8 @@ export class StoredRecords {
 
 		const read = async (query: WatchQuery) => {
 			const response = await client.kv.list(prefix, query);
-			// A hidden reservation or owner must not be treated as absent. Hidden users and sets disable their routes
-			// instead.
+			// Fail if ACLs hide a reservation or an owner, because treating it as absent could give its address to the wrong
+			// service. Hidden user lists and sets are safe, because the routes that need them are disabled.
 			if (response.filteredByAcls && (prefix === routeKeys.reserved || prefix === routeKeys.owners))
 				throw new DiscoError("READ_DENIED", `the balancer's token needs key:read for all keys in ${prefix}`);
 			return { ...response, value: response };
@@ -111,8 +122,13 @@ export class StoredRecords {
 				value.map((pair) => [pair.Key.slice(prefix.length), pair]),
 				filteredByAcls,
 			);
+
 			const isOwners = prefix === routeKeys.owners;
-			if (!(isOwners && this.#isAsWanted())) onChange();
+			const onlyConfirmsTable = isOwners && this.#isAsWanted();
+			if (!onlyConfirmsTable) onChange();
+
+			// Let this balancer's writes finish before the next read, so that the owners are not reread after each
+			// transaction.
 			if (isOwners) await this.#sending;
 		}
 	}
@@ -129,6 +145,7 @@ export class StoredRecords {
 		const indexes = new Map<string, number>();
 		for (const [, pair] of pairs) {
 			const place = placeOfKey(pair.Key);
+			// An unchanged record stays the same object, because records are compared by identity.
 			const previous = this.#indexes.get(place) === pair.ModifyIndex ? this.#owners?.get(place) : undefined;
 			const owner = previous ?? parseOwner(pair);
 			indexes.set(place, pair.ModifyIndex);
@@ -137,12 +154,14 @@ export class StoredRecords {
 
 		this.#owners = owners;
 		this.#indexes = indexes;
+
+		// A write is no longer pending once its key has a new index.
 		for (const [place, index] of this.#sent) if ((indexes.get(place) ?? 0) !== index) this.#sent.delete(place);
 	}
 
 	/**
-	 * Writes the differences with check-and-set. If another balancer was faster, its record arrives like any other
-	 * change.
+	 * Makes the stored owner records match `owners`, in the background. It uses check-and-set, so if another balancer
+	 * writes a record first, that record wins and arrives like any other change.
 	 */
 	recordOwners(owners: RouteRecords["owners"]): void {
 		this.#wanted = owners;
@@ -185,7 +204,7 @@ export class StoredRecords {
 		}
 	}
 
-	/** Returns false if another balancer was faster. */
+	/** Writes the records of these places. Returns false if another balancer has changed one of them first. */
 	async #send(places: readonly string[]): Promise<boolean> {
 		const { client, signal } = this.#following;
 		const writes = places.map((place) => ({ place, ...this.#operation(place) }));
@@ -242,7 +261,10 @@ function readUsers(pair: KvPair): UserList {
 	return text === undefined ? { problem: "the value is not text" } : parseUsers(text);
 }
 
-/** A reservation that cannot be read allows no service. */
+/**
+ * Parses the services for which a host is reserved. If the value is not text, the list is empty, so no service may use
+ * the host.
+ */
 function readServices(pair: KvPair): readonly string[] {
 	const names = (readText(pair) ?? "").split(/[\r\n,]+/).map((name) => name.trim());
 	return names.filter((name) => name !== "");

@@ -5,15 +5,19 @@ import { errorMessage } from "../../../lib/errors.ts";
 import { readEdgeStart } from "../../../lib/process/edge-start.ts";
 import type { BalancerDependencies } from "../dependencies.ts";
 
+/** How long the other machines get to correct the catalog, counted from its first response. */
 const settleMs = 2_000;
 
 /**
- * Decides when to trust the addresses of containers on other machines. After all machines have restarted, their agents
- * can only correct the catalog once the cluster has a leader, so trust begins shortly after the catalog's first
- * response. In disco-edge, a marker file passes that trust on to the next balancer process, unless HAProxy stops in
- * between.
+ * Decides when to trust the catalog's addresses of containers on other machines. After all machines have restarted,
+ * those addresses may be outdated, and the agents can only correct them once the cluster has a leader. So trust begins
+ * shortly after the catalog's first response.
+ *
+ * In disco-edge, a marker file passes that trust on to the next balancer process, so that it does not wait again. The
+ * file is removed if HAProxy has stopped in between.
  */
 export class RemoteTrust {
+	/** Whether the addresses are trusted. */
 	isSettled = false;
 	readonly #dependencies: BalancerDependencies;
 	readonly #file: string | undefined;
@@ -29,6 +33,7 @@ export class RemoteTrust {
 		this.isSettled = existsSync(this.#file);
 	}
 
+	/** Starts the wait on the first call, and calls `onSettled` when it is over. Later calls do nothing. */
 	catalogResponded(onSettled: () => void): void {
 		const { clock, log } = this.#dependencies;
 

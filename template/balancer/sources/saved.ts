@@ -12,11 +12,13 @@ import type { ProjectGates } from "./gates.ts";
 export interface SavedRoutes {
 	readonly instances: readonly RouteInstance[];
 	readonly records: RouteRecords;
+	/** The backend number of each route. */
 	readonly numbers: ReadonlyMap<string, number>;
 	readonly backendCount: number;
 	readonly gates?: ProjectGates | undefined;
 }
 
+/** The version of the file format. */
 const format = 1;
 
 export async function saveRoutes(
@@ -32,6 +34,7 @@ export async function saveRoutes(
 		numbers: [...numbers],
 	};
 
+	// `hasMarks` says that the instances of containers have the container marker in their Meta.
 	await writeFileAtomic(path, JSON.stringify({ format, hasMarks: true, backendCount, instances, gates, ...lists }), {
 		mode: 0o600,
 	});
@@ -63,8 +66,8 @@ export async function readSavedRoutes(path: string): Promise<SavedRoutes | undef
 }
 
 /**
- * Adds the container marker to an instance that has a registrator-style ID. Files written by 0.3.0 do not record which
- * instances are containers.
+ * Adds the container marker to an instance that has a registrator-style ID (`HOST:CONTAINER:PORT`). This is needed for
+ * files written by disco 0.3.0, which do not record which instances are containers.
  */
 function withInferredContainerMarker(instance: RouteInstance): RouteInstance {
 	const marker = /^(.+:[^:]+):\d+$/.exec(instance.ID)?.[1];

@@ -3,14 +3,14 @@ import { routeMetaKeys } from "../../../lib/catalog/route-meta-keys.ts";
 import type { FollowContext } from "./following.ts";
 
 /**
- * How long to wait before asking an agent for changes again after it has rejected the request. It may have been
- * upgraded by then.
+ * If the agent rejects the query for changed services, the balancer uses the plain service list for this long. It then
+ * tries again, because the agent may have been upgraded.
  */
 const retryAfterRejectionMs = 600_000;
 const routedFilter = routeMetaKeys.map((key) => `"${key}" in ServiceMeta`).join(" or ");
 
 export interface ListedServices {
-	/** Whether the unchanged services are listed too. */
+	/** Whether the list contains all services, and not only the changed ones. */
 	readonly isWhole: boolean;
 	/** If false, the agent does not report changes to instances, and the indexes are meaningless. */
 	readonly hasIndexes: boolean;
@@ -27,11 +27,13 @@ export function createServiceListQuery({ client, clock, waitMs }: FollowContext,
 	let nextFullListMs = Number.NEGATIVE_INFINITY;
 
 	async function readChanges(query: WatchQuery): Promise<ReadResult<ListedServices>> {
-		// A token's permissions can change without a new index, so the full list is read periodically.
+		// A token's permissions can change without a new index, so the full list is read periodically. While ACLs hide some
+		// services, it is read every time.
 		const response = await client.catalog.serviceChanges({ ...query, all: clock.monotonicMs() >= nextFullListMs });
 		const { IsWhole, Services } = response.value;
 
-		// If the list is empty because of the token, this read fails with an error that names the missing permission.
+		// An empty list may be due to the token. In that case, this additional read fails with an error that names the
+		// missing permission.
 		if (IsWhole && Services.length === 0) await client.catalog.services({ signal: query.signal });
 
 		if (response.filteredByAcls === true) nextFullListMs = Number.NEGATIVE_INFINITY;
@@ -45,6 +47,7 @@ export function createServiceListQuery({ client, clock, waitMs }: FollowContext,
 		return { ...response, value: { isWhole: IsWhole, hasIndexes: true, services } };
 	}
 
+	/** The fallback for Consul and older agents. */
 	async function readNames(query: WatchQuery): Promise<ReadResult<ListedServices>> {
 		const response = await client.catalog.services({ ...query, filter });
 		const services = Object.keys(response.value).map((name) => ({ name, index: 0, isRouted: true }));

@@ -23,8 +23,8 @@ import { QuorumMonitor, withLocalContainers } from "./without-quorum.ts";
  */
 const agentWaitMs = 3_000;
 /**
- * disco-edge starts the agent together with the balancer, so a missing agent is only logged as a warning after this
- * long.
+ * disco-edge starts the agent together with the balancer, so the agent may not be ready yet. During startup, a warning
+ * is therefore only logged if the agent has still not responded after this long.
  */
 const agentStartMs = 15_000;
 
@@ -47,12 +47,14 @@ export interface RouteInput {
 
 type Dependencies = PartDependencies & {
 	readonly onChange: () => void;
+	/** Returns how this balancer reaches a container. Absent on a balancer without an mTLS link. */
 	readonly linkTo?: (instance: RouteInstance) => InstanceLink | undefined;
 };
 
 /**
- * Provides the services and keys that routes are built from. After a start, it falls back on the saved copy until the
- * agent can be read.
+ * Provides the services and KV keys that routes are built from. After a start, it falls back on the copy that was saved
+ * on disk until the agent can be read. While the cluster has no leader, it combines the last known routes with this
+ * machine's running containers.
  */
 export class RouteSources {
 	readonly #deps: Dependencies;
@@ -66,7 +68,9 @@ export class RouteSources {
 	readonly #quorum = new QuorumMonitor();
 	readonly #gates = new DeploymentGates();
 	#saved: SavedRoutes | undefined;
+	/** This machine's containers, according to Docker. Only available in disco-edge. */
 	#local: LocalView | undefined;
+	/** Set once the balancer has stopped waiting for the agent, and may use the saved routes. */
 	#hasWaited = false;
 	#isLive = false;
 
@@ -82,9 +86,10 @@ export class RouteSources {
 		this.#config = config;
 
 		this.#remote = new RemoteTrust(dataDir, deps);
-		this.#services = new RoutedServices(following, readsFabioTags, (instance) =>
-			this.#applyTrust(instance, this.local !== undefined && !this.#remote.isSettled),
-		);
+		this.#services = new RoutedServices(following, readsFabioTags, (instance) => {
+			const mayBeOld = this.local !== undefined && !this.#remote.isSettled;
+			return this.#applyTrust(instance, mayBeOld);
+		});
 		this.#hosts = new HostAddresses(() => this.reachabilityChanged());
 		this.#records = new StoredRecords(following);
 	}
@@ -92,7 +97,8 @@ export class RouteSources {
 	/** Resolves after the signal has been aborted. */
 	async run(): Promise<void> {
 		const { clock, log, environment, signal } = this.#deps;
-		// Without this list, the catalog's addresses of local containers would be trusted.
+		// Get the local containers first. Without them, the catalog's possibly outdated addresses for them would be
+		// trusted.
 		if (environment[edgeContainersVariable] !== undefined) this.#local = await nextLocalView(signal);
 		if (this.#config.namesOnly) {
 			this.#stopWaiting();
@@ -146,7 +152,10 @@ export class RouteSources {
 		return this.#quorum.isLost && this.#quorum.checks !== undefined;
 	}
 
-	/** Returns the gates to save. Holds are omitted, because only the agent knows when they end. */
+	/**
+	 * Returns the deployment gates to save on disk. Held containers are omitted, because only the agent can report when a
+	 * hold ends, and the saved copy is used without an agent.
+	 */
 	gates(): ProjectGates {
 		return this.#gates.projects.map(([project, gates]) => [project, { ...gates, Held: [] }]);
 	}
@@ -155,20 +164,22 @@ export class RouteSources {
 		return this.#local;
 	}
 
-	/** Called when an instance's address, or the network path to it, may have changed. */
+	/**
+	 * Re-evaluates all instances. Called when an instance's address, the network path to it, or its role in a deployment
+	 * may have changed.
+	 */
 	reachabilityChanged(): void {
 		this.#services.trustChanged();
 		this.#deps.onChange();
 	}
 
+	/**
+	 * Applies the deployment gates, checks the instance's address against Docker, and resolves it if it is a host name.
+	 */
 	#applyTrust(instance: RouteInstance, mayBeOld: boolean): RouteInstance {
-		return this.#hosts.resolved(
-			applyAddressTrust(this.#gates.apply(instance), {
-				local: this.local,
-				mayBeOld,
-				link: this.#deps.linkTo?.(instance),
-			}),
-		);
+		const gated = this.#gates.apply(instance);
+		const checked = applyAddressTrust(gated, { local: this.local, mayBeOld, link: this.#deps.linkTo?.(instance) });
+		return this.#hosts.resolved(checked);
 	}
 
 	/** Returns the data for the next table, or undefined if none is available yet. */
@@ -183,20 +194,18 @@ export class RouteSources {
 			this.#saved = undefined;
 			this.#remote.catalogResponded(() => this.reachabilityChanged());
 
+			// The quorum monitor only has check results while the catalog cannot keep up with this machine's containers.
+			const isCatalogCurrent = this.#quorum.checks === undefined;
 			const followed = { claims: services.claims(), instancesOf: (name: string) => services.instancesOf(name) };
-			return {
-				isLive: true,
-				...(this.#quorum.checks === undefined
-					? followed
-					: this.#lastKnown(services.answered(), !this.#remote.isSettled)),
-				records,
-				instances: () => services.answered(),
-				...numbers,
-			};
+			const current = isCatalogCurrent ? followed : this.#lastKnown(services.answered(), !this.#remote.isSettled);
+			return { isLive: true, ...current, records, instances: () => services.answered(), ...numbers };
 		}
 
-		// Serving by name needs no keys, so it starts even if the routes cannot be read and none were saved.
-		if ((saved === noRoutes && !this.#config.byName) || !this.#hasWaited) return undefined;
+		// Without saved routes there is normally nothing to serve. Serving services by name is the exception, because it
+		// needs no KV keys.
+		const hasNothingToServe = saved === noRoutes && !this.#config.byName;
+		if (hasNothingToServe || !this.#hasWaited) return undefined;
+
 		return {
 			isLive: false,
 			...this.#lastKnown(saved.instances, !this.#remote.isSettled),
@@ -215,6 +224,7 @@ export class RouteSources {
 
 		const claims = (instance: RouteInstance) => parseClaims(instance, this.#config.readsFabioTags);
 		const problem = "its route is new or has changed, so it waits until the cluster has a leader";
+		// A container that has to wait gets one claim without an address, so that its problem is reported.
 		const waiting = found.waiting.flatMap((each) => claims(each).slice(0, 1));
 
 		return {
@@ -224,7 +234,8 @@ export class RouteSources {
 	}
 
 	/**
-	 * Called with each new table. Follows the forward auth services that it needs, and records the owners of its routes.
+	 * Called with each new route table. Follows the forward auth services that it needs, and records the owners of its
+	 * routes.
 	 */
 	decided({ authServices, owners }: RouteTable, mayWrite: boolean): void {
 		this.#services.alsoFollow(authServices.keys());
@@ -239,8 +250,10 @@ export class RouteSources {
 
 		const [first] = this.#errors;
 		if (first === undefined) return this.#isLive ? [] : ["the agent has not responded yet"];
+
+		const [what, message] = first;
 		const more = this.#errors.size > 1 ? ` (and ${this.#errors.size - 1} more)` : "";
-		return [`${first[0]}: ${first[1]}${more}`];
+		return [`${what}: ${message}${more}`];
 	}
 
 	#updateError(what: string, message: string | undefined): void {
@@ -256,10 +269,20 @@ export class RouteSources {
 		this.#stopWaiting();
 	}
 
+	/**
+	 * Logs a warning. While disco-edge is starting, it waits for `agentStartMs`, and drops the warning if the agent has
+	 * responded by then.
+	 */
 	#warn(line: string): void {
 		const { clock, log, signal } = this.#deps;
-		if (this.#isLive || this.#local === undefined) log.warn(line);
-		else void pause(agentStartMs, clock, signal).then(() => this.#isLive || signal.aborted || log.warn(line));
+		if (this.#isLive || this.#local === undefined) {
+			log.warn(line);
+			return;
+		}
+
+		void pause(agentStartMs, clock, signal).then(() => {
+			if (!this.#isLive && !signal.aborted) log.warn(line);
+		});
 	}
 
 	#stopWaiting(): void {

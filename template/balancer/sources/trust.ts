@@ -11,19 +11,25 @@ import type { LocalView } from "./local-containers.ts";
 export interface AddressEvidence {
 	/** The containers of this machine; undefined if no registrator reports them. */
 	readonly local: LocalView | undefined;
-	/** Whether the instances may predate the last start of their containers. */
+	/**
+	 * Whether the catalog's data may be older than the last start of the containers, so that their addresses may have
+	 * changed.
+	 */
 	readonly mayBeOld: boolean;
+	/** How this balancer reaches the container, if it has an mTLS link. */
 	readonly link?: InstanceLink | undefined;
 }
 
 /**
- * Returns the instance with the address and status that routes should use. Docker may give an address to another
- * container after a restart, so a container with an unconfirmed address counts as critical, and its requests wait.
- * Containers on this machine are checked against Docker. Other instances are returned unchanged.
+ * Returns the instance with the address and status that routes should use. After a restart, Docker may give an address
+ * to a different container. So a container whose address is unconfirmed counts as critical, and its requests wait
+ * instead of reaching the wrong application. Containers on this machine are checked against Docker. Instances that are
+ * not containers keep their address and status.
  */
 export function applyAddressTrust(given: RouteInstance, { local, mayBeOld, link }: AddressEvidence): RouteInstance {
 	const instance = link === undefined ? given : { ...given, Link: link };
-	// The failure of an agent is ignored for a container that Docker or a working mTLS link confirms.
+
+	// If Docker or a working mTLS link confirms a container, it does not matter that gossip considers its agent failed.
 	const ignoringAgent = instance.WithoutAgent === undefined ? instance : { ...instance, ...instance.WithoutAgent };
 
 	// The balancer at the other end of the mTLS link checks the instance against its own Docker.
@@ -32,18 +38,22 @@ export function applyAddressTrust(given: RouteInstance, { local, mayBeOld, link 
 	const { Node, ID, Meta } = instance;
 	if (local?.node === Node && isOwnedContainer(Node, ID, Meta))
 		return checkAgainstDocker(ignoringAgent, local.services.get(ID));
-	return instance.IsUnconfirmed || (mayBeOld && Meta[containerKey] !== undefined)
-		? markUnconfirmed(instance)
-		: instance;
+
+	const isContainer = Meta[containerKey] !== undefined;
+	const isUnconfirmed = instance.IsUnconfirmed || (mayBeOld && isContainer);
+	return isUnconfirmed ? markUnconfirmed(instance) : instance;
 }
 
 function checkAgainstDocker(instance: RouteInstance, running: ContainerService | undefined): RouteInstance {
-	// A replacement container with the same name but different labels must not be served with the previous rules.
+	// If the container's labels differ from the catalog's, it has been replaced by one with the same name. It must not be
+	// served with its predecessor's rules.
 	if (running === undefined || !hasSameLabels(instance, running)) return markUnconfirmed(instance);
 
 	const updated = { ...instance, Address: running.address || instance.Address, Port: running.port };
 	const isHealthy = running.status === "passing" || (running.isStarting && instance.HasStarted);
 	if (isHealthy || instance.Status === "critical") return updated;
+
+	// Docker reports a problem that the catalog does not show yet.
 	return { ...updated, Status: running.status, Failing: instance.Failing || "State of the container" };
 }
 

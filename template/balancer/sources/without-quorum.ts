@@ -21,8 +21,8 @@ const catchUpMs = 60_000;
 type Checks = readonly Pick<AgentCheck, "CheckID" | "ServiceID" | "Name" | "Status">[];
 
 /**
- * Detects whether the cluster has lost its quorum. While it has, this class reads this machine's check results from the
- * agent.
+ * Detects whether the cluster has lost its quorum. The catalog cannot change without one, so during that time this
+ * class reads this machine's check results directly from the local agent.
  */
 export class QuorumMonitor {
 	isLost = false;
@@ -41,12 +41,14 @@ export class QuorumMonitor {
 
 		for (let lostAtMs = Number.NEGATIVE_INFINITY; !signal.aborted; await nextPoll()) {
 			const before = JSON.stringify(this.checks);
-			this.isLost = !(await client.status.leader({ timeoutMs }).catch(ignoreClientError));
+			const leader = await client.status.leader({ timeoutMs }).catch(ignoreClientError);
+			this.isLost = !leader;
 			if (this.isLost) lostAtMs = clock.monotonicMs();
 
 			const isCatchingUp = this.checks !== undefined && clock.monotonicMs() - lostAtMs < catchUpMs && isBehind();
 			if (this.isLost || isCatchingUp) {
 				const read = await client.agent.checks({ timeoutMs }).catch(ignoreClientError);
+				// If the agent does not respond, keep the previous results.
 				this.checks = Object.values<Checks[number]>(read ?? this.checks ?? [])
 					.filter(({ CheckID }) => !CheckID.startsWith(unconfirmedPrefix))
 					.map(({ CheckID, ServiceID, Name, Status }) => ({ CheckID, ServiceID, Name, Status }));
@@ -79,24 +81,23 @@ export function withLocalContainers(known: readonly RouteInstance[], local: Loca
 		const instance = toRouteInstance(service, local.node, checksByService.get(service.id) ?? []);
 		const withSameRules = byRules.get(routeRulesKey(instance)) ?? [];
 		const own = withSameRules.filter(isLocal);
+
+		// The container continues the instance with the same ID, or else one whose container is gone. It inherits that
+		// instance's indexes and weights, so that it keeps its rank among the instances.
 		const previous = own.find(({ ID }) => ID === service.id) ?? own.find(({ ID }) => !local.services.has(ID));
 		const { ModifyIndex, Weights } = previous ?? withSameRules[0] ?? instance;
 
-		// Until the agent responds, a check keeps its last result.
+		// Until the agent reports a result for its check, a known container keeps its last status.
 		const keepsLastResult = service.hasCheck && !checksByService.has(service.id);
 		const { Status, Failing } = keepsLastResult && previous?.ID === service.id ? previous : instance;
 		const { CreateIndex } = previous ?? instance;
-		(withSameRules.length > 0 ? admitted : waiting).push({
-			...instance,
-			CreateIndex,
-			ModifyIndex,
-			Weights,
-			Status,
-			Failing,
-		});
+
+		const hasKnownRoutes = withSameRules.length > 0;
+		(hasKnownRoutes ? admitted : waiting).push({ ...instance, CreateIndex, ModifyIndex, Weights, Status, Failing });
 	}
 
-	// A container that has not been replaced keeps its route.
+	// A known local instance is only dropped if an admitted container has the same routes. Otherwise it stays, so that
+	// its route is kept.
 	const served = new Set(admitted.map(routeRulesKey));
 	return {
 		instances: [...known.filter((each) => !isLocal(each) || !served.has(routeRulesKey(each))), ...admitted],
@@ -104,6 +105,7 @@ export function withLocalContainers(known: readonly RouteInstance[], local: Loca
 	};
 }
 
+/** Returns a string that is equal for instances of the same service with the same route labels. */
 function routeRulesKey({ Name, Meta, Tags }: RouteInstance): string {
 	const labels = Object.entries(Meta).filter(([key]) => /^route/i.test(key) || key === projectKey);
 	const tags = Tags.filter((tag) => tag.startsWith("urlprefix-"));
@@ -119,6 +121,7 @@ function toRouteInstance(service: ContainerService, Node: string, checks: Checks
 		Status: isUnchecked ? "critical" : worstStatus(checks),
 		Failing: isUnchecked ? "First check" : (checks.find(({ Status }) => Status !== "passing")?.Name ?? ""),
 		Weights: { Passing: 1, Warning: 1 },
+		// The container is not in the catalog yet, so it counts as the one that was registered last.
 		CreateIndex: Number.MAX_SAFE_INTEGER,
 		ModifyIndex: 0,
 	};

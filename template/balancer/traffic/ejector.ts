@@ -15,40 +15,61 @@ import { compareProbes, decideReadmission, type ProbeState } from "./probes/comp
 import type { Increase } from "./server-meter.ts";
 import { type Window, Windows, windowMsMax, withoutPinnedVisitors } from "./windows.ts";
 
+// Outlier ejection: an instance that fails or hangs much more than its siblings, the other instances of its route, is
+// taken out of rotation for a while. The evidence comes from readings of HAProxy's counters, and from probes. If the
+// evidence is weak, the ejection starts as a trial, which is only reported once the siblings have shown that they do
+// better.
+
 const firstEjectionMs = 15_000;
-/** The ejection time doubles up to this limit, and is reset once the instance has worked for this long. */
+/**
+ * The ejection time doubles with each ejection, up to this limit. It is reset once the instance has worked for this
+ * long.
+ */
 const ejectionMsMax = 300_000;
 /** Requests must pile up for this long, so that a burst or a short pause does not eject an instance. */
 const backlogMsMin = 400;
-/** An instance is watched closely for this long after it is readmitted, and after its requests begin to pile up. */
+/**
+ * For this long after an instance is readmitted, or after its requests begin to pile up, the counters are read every
+ * `closeReadingMs`.
+ */
 const closeWatchMs = 3_000;
 const closeReadingMs = 100;
 /** How often the counters are read while one of the route's instances is ejected. */
 const siblingsReadingMs = 500;
-/** If the failures move to the siblings after an ejection, no instance is ejected for this long. */
+/**
+ * If the failures move to the siblings after an ejection, the instance was not their cause. The counters then cause no
+ * ejections for this long.
+ */
 const cooldownMs = 120_000;
 /**
- * Failures from fewer clients than this only lead to a trial ejection. A few clients could aim all their failures at
- * one instance by alternating between a failing and a working page in step with the round robin.
+ * Failures from fewer clients than this only lead to a trial ejection. One client that alternates between a failing and
+ * a working page, in step with the round robin, sends all its failures to the same instance and makes it look broken.
  */
 const clientsMin = 3;
-/** Two shares of served requests count as clearly different if they differ by more than this. */
+/**
+ * An instance's served share is the fraction of its requests that get a 2xx or 3xx response. Two such shares count as
+ * clearly different if they differ by more than this.
+ */
 const servedMargin = 0.25;
 
 /** An instance that would get requests if it were not ejected. */
 export interface Candidate {
 	/** Changes when the instance is replaced. */
 	readonly id: string;
+	/** Its traffic since the balancer first saw it. */
 	readonly total: Increase;
 	/** Returns how many clients have had a failed request at this instance since `sinceMs`. */
 	readonly failedClients: (sinceMs: number) => number;
+	/** Whether the route has sticky sessions. */
 	readonly isSticky: boolean;
+	/** Whether HAProxy would currently choose it for a new request. */
 	readonly inRotation: boolean;
 	/** Undefined with `ROUTE_PROBE=false`. */
 	readonly probes: ProbeState | undefined;
 }
 
 interface Ejection {
+	/** The evidence, in a form that can follow the word "it". */
 	readonly text: string;
 	readonly untilMs: number;
 	/** The share of the route's requests that failed before the ejection; undefined if it was not caused by errors. */
@@ -62,9 +83,11 @@ interface Ejection {
 interface InstanceState {
 	candidate: Candidate;
 	ejection: Ejection | undefined;
+	/** The number of ejections in the current backoff series. */
 	ejections: number;
 	readmittedMs: number;
 	failedMs: number;
+	/** The time since which its requests have been piling up; infinity if they are not. */
 	backlogSinceMs: number;
 }
 
@@ -85,13 +108,16 @@ export class Ejector {
 	update(candidates: readonly Candidate[], nowMs: number): ReadonlyMap<string, string> {
 		const known = new Map(this.#states.map((state) => [state.candidate.id, state]));
 		this.#states = candidates.map((candidate) => updateState(known.get(candidate.id), candidate, nowMs));
-		if (!this.#restartWindows(nowMs)) this.#addReading(nowMs);
+		// Restarting the windows adds the reading too.
+		const hasRestarted = this.#restartWindows(nowMs);
+		if (!hasRestarted) this.#addReading(nowMs);
 
 		const windows = [...this.#windows];
 		const outliers = this.#findOutliers(windows, nowMs);
 		this.#trackBacklogs(outliers, nowMs);
 
-		this.#readmit(windows, outliers.size > 0, nowMs);
+		const hasOutliers = outliers.size > 0;
+		this.#readmit(windows, hasOutliers, nowMs);
 		this.#ejectByProbes(windows, nowMs);
 		for (const [state, outlier] of outliers) this.#ejectOutlier(state, outlier, nowMs);
 		this.#restartWindows(nowMs);
@@ -132,29 +158,33 @@ export class Ejector {
 
 	#findOutliers(windows: readonly Window[], nowMs: number): ReadonlyMap<InstanceState, Outlier> {
 		const outliers = new Map<InstanceState, Outlier>();
-		const options = {
-			expectsFailures: this.#active.filter(({ failedMs }) => nowMs - failedMs < windowMsMax).length > 1,
-		};
+		// If several instances have failed recently, some failures are normal for this route, which raises the threshold.
+		const recentlyFailed = this.#active.filter(({ failedMs }) => nowMs - failedMs < windowMsMax);
+		const options = { expectsFailures: recentlyFailed.length > 1 };
 
 		for (const window of windows) {
 			const counts = window.traffic.map((each) => each.counts);
 			if (!counts.some(hasSymptoms)) continue;
 
 			for (const [at, judgement] of judge(counts, options).entries()) {
-				const [state, own] = [this.#active[at], window.traffic[at]];
-				if (judgement.state !== "bad" || state === undefined || own === undefined) continue;
+				const [state, traffic] = [this.#active[at], window.traffic[at]];
+				if (judgement.state !== "bad" || state === undefined || traffic === undefined) continue;
 
+				// With sticky sessions, a few visitors can cause all the failures of one instance. So it must still look bad
+				// after their requests have been discounted.
 				const { isSticky, failedClients } = state.candidate;
-				const isProven =
-					!isSticky ||
-					judgeAgainst(withoutPinnedVisitors(own, failedClients(window.startMs)), sum(counts.toSpliced(at, 1)), options)
-						.state === "bad";
-				if (isProven) outliers.set(state, { judgement, window });
+				if (isSticky) {
+					const discounted = withoutPinnedVisitors(traffic, failedClients(window.startMs));
+					const siblings = sum(counts.toSpliced(at, 1));
+					if (judgeAgainst(discounted, siblings, options).state !== "bad") continue;
+				}
+				outliers.set(state, { judgement, window });
 			}
 		}
 		return outliers;
 	}
 
+	/** Records since when each instance has had far more requests waiting for a response than its least busy sibling. */
 	#trackBacklogs(outliers: ReadonlyMap<InstanceState, Outlier>, nowMs: number): void {
 		const waiting = ({ candidate }: InstanceState) => candidate.total.counts.Waiting;
 		const fewest = Math.min(...this.#active.map(waiting));
@@ -165,15 +195,20 @@ export class Ejector {
 		}
 	}
 
+	/** Ends the ejections that have expired or should not continue, and confirms the trials that have passed. */
 	#readmit(windows: readonly Window[], hasOutliers: boolean, nowMs: number): void {
+		// The windows restart at each ejection, so the longest one covers the time since then, up to `windowMsMax`.
 		const sinceEjection = windows[0] && routeCounts(windows[0]);
 
 		for (const state of this.#states) {
 			const { ejection, candidate } = state;
 			if (ejection === undefined) continue;
 
+			// Failing probes keep the instance out even after its time is up, unless too few instances are left.
 			const probeDecision = decideReadmission(candidate.probes, this.#activeProbes());
 			const isHeld = probeDecision === "no" && this.#surplus() >= 0;
+
+			// The instance is needed back early if the route is doing worse without it.
 			const isNeeded =
 				probeDecision === "now" ||
 				this.#surplus() < 0 ||
@@ -192,6 +227,7 @@ export class Ejector {
 		}
 	}
 
+	/** Returns the probe states of the instances that are getting requests. */
 	#activeProbes(except?: InstanceState): readonly ProbeState[] {
 		return this.#states.flatMap((state) => {
 			const { ejection, candidate } = state;
@@ -199,14 +235,15 @@ export class Ejector {
 		});
 	}
 
+	/** Ejects the instances whose probes have failed twice in a row, if a sibling's probe has done better. */
 	#ejectByProbes(windows: readonly Window[], nowMs: number): void {
 		for (const [at, state] of this.#active.entries()) {
 			const { probes } = state.candidate;
 			const comparison = probes?.hasFailedTwice ? compareProbes(probes, this.#activeProbes(state)) : undefined;
 			if (comparison === undefined) continue;
 
-			// A sibling that merely responds may be returning 404 for every page. In that case, keep this instance if it
-			// serves real requests clearly better than the others.
+			// A sibling whose probe only got a 4xx response may be returning 404 for every page. In that case, keep this
+			// instance if it serves real requests clearly better than the others.
 			const totals = this.#active.map(({ candidate }) => candidate.total);
 			const periods = [totals, ...windows.map(({ traffic }) => traffic)];
 			if (!comparison.siblingWorks && periods.some((traffic) => servesMoreThanOthers(traffic, at))) continue;
@@ -218,22 +255,24 @@ export class Ejector {
 	#ejectOutlier(state: InstanceState, { judgement, window }: Outlier, nowMs: number): void {
 		if (state.ejection !== undefined || nowMs < this.#cooldownUntilMs) return;
 		if (judgement.reason === "unanswered" && nowMs - state.backlogSinceMs < backlogMsMin) return;
+		// Do not eject an instance that the probes would readmit immediately.
 		if (decideReadmission(state.candidate.probes, this.#activeProbes(state)) === "now") return;
 
 		const all = routeCounts(window);
-		const own = window.traffic[this.#active.indexOf(state)]?.counts ?? noCounts;
+		const instanceCounts = window.traffic[this.#active.indexOf(state)]?.counts ?? noCounts;
 		const hasErrors = judgement.reason === "errors";
 
 		const ejection = {
 			text: `${judgement.text} (other instances: ${judgement.siblingsText})`,
 			failedShare: hasErrors ? failedRequests(all) / all.Requests : undefined,
-			servedShare: servedShare(own) ?? 0,
+			servedShare: servedShare(instanceCounts) ?? 0,
 			isTrial: hasErrors && state.candidate.failedClients(window.startMs) < clientsMin,
 		};
 		this.#eject(state, ejection, nowMs);
 	}
 
 	#eject(state: InstanceState, ejection: Omit<Ejection, "untilMs">, nowMs: number): void {
+		// An ejection lowers the surplus by two, and at least half of the instances must stay in use.
 		if (this.#surplus() < 2) return;
 
 		const isRelapse = nowMs - state.readmittedMs < ejectionMsMax;
@@ -263,7 +302,10 @@ function updateState(known: InstanceState | undefined, candidate: Candidate, now
 	return known;
 }
 
-/** Returns whether every instance fails, refuses or ignores most of its requests. */
+/**
+ * Returns whether every instance loses at least 70% of its requests to errors, refused connections or missing
+ * responses. A very short window, or one with fewer than five lost requests, is not enough evidence.
+ */
 function allFail({ startMs, traffic }: Window, nowMs: number): boolean {
 	const lost = ({ counts, failedConnections }: Increase) =>
 		failedRequests(counts) + unansweredRequests(counts) + failedConnections;
@@ -276,9 +318,11 @@ function allFail({ startMs, traffic }: Window, nowMs: number): boolean {
 /** Returns whether the instance at index `at` serves a clearly larger share of its requests than the others do. */
 function servesMoreThanOthers(traffic: readonly Increase[], at: number): boolean {
 	const counts = traffic.map((each) => each.counts);
-	const [own = 0, others = 1] = [counts[at] ?? noCounts, sum(counts.toSpliced(at, 1))].map(servedShare);
+	// The defaults make the result false if either side has no finished requests.
+	const ownShare = servedShare(counts[at] ?? noCounts) ?? 0;
+	const othersShare = servedShare(sum(counts.toSpliced(at, 1))) ?? 1;
 
-	return own > others + servedMargin;
+	return ownShare > othersShare + servedMargin;
 }
 
 /** Returns whether the remaining instances serve a clearly smaller share of their requests than the ejected one did. */
@@ -293,10 +337,10 @@ function othersServeFewer(ejection: Ejection, sinceEjection: TrafficCounts = noC
 function haveFailuresMoved({ failedShare, isTrial }: Ejection, sinceEjection: TrafficCounts = noCounts): boolean {
 	if (failedShare === undefined) return false;
 
+	// A trial rests on weak evidence, so it takes less to end it.
 	const [failuresMin, shareMin] = isTrial ? [3, 0.5 * failedShare] : [20, 0.8 * failedShare];
-	return (
-		failedRequests(sinceEjection) >= failuresMin && failedRequests(sinceEjection) / sinceEjection.Requests >= shareMin
-	);
+	const failures = failedRequests(sinceEjection);
+	return failures >= failuresMin && failures / sinceEjection.Requests >= shareMin;
 }
 
 /**
@@ -308,5 +352,5 @@ function hasPassedTrial({ failedShare = 1 }: Ejection, sinceEjection: TrafficCou
 	return expected >= 5 && failedRequests(sinceEjection) < expected / 2;
 }
 
-const sum = (all: readonly TrafficCounts[]) => all.reduce(addCounts, noCounts);
+const sum = (counts: readonly TrafficCounts[]) => counts.reduce(addCounts, noCounts);
 const routeCounts = ({ traffic }: Window) => sum(traffic.map(({ counts }) => counts));

@@ -6,8 +6,9 @@ export const clientMemoryMs = 300_000;
 
 export interface ClientFailure {
 	readonly client: string;
-	/** The `serverSuffix` of the instance; empty if the request did not reach an instance. */
+	/** Identifies the instance (see `serverSuffix`); empty if the request did not reach an instance. */
 	readonly suffix: string;
+	/** Whether the request was for the route's root path or its probe path. */
 	readonly isFrontPage: boolean;
 	readonly atMs: number;
 }
@@ -19,7 +20,10 @@ export interface ClientFailure {
 export class FailedClients {
 	#failures: BoundedMap<string, ClientFailure> | undefined;
 
-	/** Returns whether this is the first such failure of the client. */
+	/**
+	 * Records a failure. Returns true if the client has had no failure at this instance and on this kind of page within
+	 * `clientMemoryMs`.
+	 */
 	add(failure: ClientFailure): boolean {
 		const key = `${failure.client} ${failure.suffix} ${failure.isFrontPage}`;
 		this.#failures ??= new BoundedMap({ entriesMax });
@@ -29,6 +33,7 @@ export class FailedClients {
 		return failure.atMs - previousMs > clientMemoryMs;
 	}
 
+	/** Returns the number of distinct clients with a matching failure since `sinceMs`. */
 	count(sinceMs: number, matches: (failure: ClientFailure) => boolean = () => true): number {
 		const failures = [...(this.#failures?.values() ?? [])].filter((each) => each.atMs >= sinceMs && matches(each));
 		return new Set(failures.map(({ client }) => client)).size;

@@ -1,18 +1,24 @@
 import type { Visits } from "./visits.ts";
 
-/** Requests must keep failing for this long, so that a restart is not mistaken for an outage. */
+/**
+ * A streak only counts as an outage once it reaches all three of these minimums, so that a restart is not mistaken for
+ * one. A period is the time between two regular readings of HAProxy's counters.
+ */
 const durationMsMin = 15_000;
 const periodsMin = 3;
 const failuresMin = 5;
 /** This many requests end a streak immediately if more than two thirds of them succeed. */
 const recoveryRequests = 5;
 /**
- * Responses that a broken site could also send only prove a recovery if at least this many arrive after the failures
- * have stopped.
+ * Some responses do not prove a recovery, because a broken site could send them too. They only end a streak once at
+ * least this many have arrived after the last failure.
  */
 export const inconclusiveResponsesMin = 10;
 
-/** Which responses do not prove a recovery, because the broken site could also send them. */
+/**
+ * Which responses do not prove a recovery, because the broken site could also send them: `none` of them, those with a
+ * `4xx` status, or `all` of them.
+ */
 export type InconclusiveResponses = "none" | "4xx" | "all";
 
 const noRequests = { failed: 0, succeeded: 0, clientErrors: 0 };
@@ -24,8 +30,10 @@ export class FailureStreak {
 	lastMs: number;
 	failed = 0;
 	succeeded = 0;
+	/** The failures that never reached an instance: forward auth failed, or no instance became available in time. */
 	failedLogins = 0;
 	expiredHolds = 0;
+	/** The number of periods in which most requests failed. */
 	#periods = 0;
 	/** The requests since `lastMs`. */
 	#sinceLastFailure = noRequests;
@@ -38,7 +46,7 @@ export class FailureStreak {
 	private constructor(first: Visits) {
 		this.startMs = first.failingSinceMs;
 		this.lastMs = first.failedMs;
-		// The successful requests in this period probably came before the failures.
+		// Ignore the successful requests of the first period, because they probably came before the failures began.
 		this.add({ ...first, succeeded: 0 });
 	}
 
@@ -61,6 +69,7 @@ export class FailureStreak {
 		}
 	}
 
+	/** Whether the streak is long enough to count as an outage. */
 	get hasLasted(): boolean {
 		return this.lastMs - this.startMs >= durationMsMin && this.#periods >= periodsMin && this.failed >= failuresMin;
 	}
@@ -73,11 +82,13 @@ export class FailureStreak {
 		const hasProof = inconclusive === "none" || (inconclusive === "4xx" && succeeded > clientErrors);
 		if (!hasProof && succeeded < inconclusiveResponsesMin) return false;
 
-		const isEnough = failed + succeeded >= recoveryRequests || nowMs - this.lastMs >= durationMsMin;
-
-		return (isEnough && succeeded > 2 * failed) || this.succeeded >= this.failed;
+		const hasEnoughEvidence = failed + succeeded >= recoveryRequests || nowMs - this.lastMs >= durationMsMin;
+		const mostSucceedNow = hasEnoughEvidence && succeeded > 2 * failed;
+		const mostSucceedOverall = this.succeeded >= this.failed;
+		return mostSucceedNow || mostSucceedOverall;
 	}
 
+	/** The numbers for the problem's message, such as "9 of 10 in the first 15 s". */
 	get figures(): string {
 		const seconds = Math.round((this.lastMs - this.startMs) / 1_000);
 		return `${this.failed} of ${this.failed + this.succeeded} in the first ${seconds} s`;

@@ -11,9 +11,11 @@ const limits = { fineBytes: 2e6, instancesBytes: 7e6, allBytes: 18e6 };
 /** The memory overhead of the objects that hold the values of a series. */
 const overheadBytes = 400;
 const instancesMax = 12;
+/** The number of marks that are returned for one route. A mark is an event on a chart, such as an ejection. */
 const marksMax = 40;
 const allMarksMax = 2_000;
 
+/** The position of each value within the row for one step. */
 const columns = { requests: 0, clientErrors: 1, errors: 2, responses: 3, responseMs: 4, open: 5 };
 const width = Object.keys(columns).length;
 
@@ -27,6 +29,7 @@ export interface Period {
 class Series {
 	readonly stepMs: number;
 	readonly #values: Float32Array;
+	/** The number of the newest step, counted from the Unix epoch. */
 	#newest = 0;
 
 	constructor(stepMs: number) {
@@ -45,6 +48,7 @@ class Series {
 	/** Spreads the counts evenly over the period, because readings are not aligned with the steps. */
 	add(counts: TrafficCounts, { startMs, endMs }: Period): void {
 		const { stepMs } = this;
+		// These are in the order of `columns`.
 		const sums = [counts.Requests, counts.ClientErrors, failedRequests(counts), counts.Responses, counts.ResponseMs];
 
 		for (let step = Math.floor(Math.max(startMs, endMs - hourMs) / stepMs); step * stepMs < endMs; step++) {
@@ -67,16 +71,18 @@ class Series {
 		});
 
 		const sum = (rows: Float32Array[], column: number) => rows.reduce((total, row) => total + (row[column] ?? 0), 0);
-		const each = (value: (rows: Float32Array[]) => number) => groups.map((rows) => Math.round(10 * value(rows)) / 10);
+		const perGroup = (value: (rows: Float32Array[]) => number) =>
+			groups.map((rows) => Math.round(10 * value(rows)) / 10);
 		return {
-			Requests: each((rows) => sum(rows, columns.requests)),
-			ClientErrors: each((rows) => sum(rows, columns.clientErrors)),
-			Errors: each((rows) => sum(rows, columns.errors)),
-			MeanMs: each((rows) => sum(rows, columns.responseMs) / (sum(rows, columns.responses) || 1)),
-			Open: each((rows) => Math.max(0, ...rows.map((row) => row[columns.open] ?? 0))),
+			Requests: perGroup((rows) => sum(rows, columns.requests)),
+			ClientErrors: perGroup((rows) => sum(rows, columns.clientErrors)),
+			Errors: perGroup((rows) => sum(rows, columns.errors)),
+			MeanMs: perGroup((rows) => sum(rows, columns.responseMs) / (sum(rows, columns.responses) || 1)),
+			Open: perGroup((rows) => Math.max(0, ...rows.map((row) => row[columns.open] ?? 0))),
 		};
 	}
 
+	/** Moves the buffer forward to `step`, and clears the rows that it reuses. */
 	#advance(step: number): void {
 		// Start over after a gap of an hour, or if the clock has been set back.
 		if (step < this.#newest - 1 || step - this.#newest >= hourMs / this.stepMs) {
@@ -139,6 +145,8 @@ export class History {
 		if (route === undefined) return undefined;
 
 		const StepMs = view === "summary" ? coarseStepMs : route.total.stepMs;
+
+		// Start at the route's first traffic, or at the oldest step that is still in the buffer.
 		const StartMs = StepMs * Math.floor(Math.max(route.firstMs, this.#endMs - hourMs + StepMs) / StepMs);
 		const read = (series: Series) => series.read({ startMs: StartMs, endMs: this.#endMs }, StepMs);
 		const summary = { StartMs, EndMs: this.#endMs, StepMs, Total: read(route.total), Instances: [], Marks: [] };
@@ -165,6 +173,7 @@ export class History {
 		const known = route.instances.find((each) => each.name === name);
 		if (known !== undefined || this.#bytes >= limits.instancesBytes) return known?.series;
 
+		// Make room by dropping the series of an instance that no longer exists.
 		if (route.instances.length >= instancesMax) {
 			const departed = route.instances.findIndex((each) => !present.has(each.name));
 			if (departed < 0) return undefined;

@@ -10,9 +10,9 @@ const totalTimeoutMs = 1_200;
 const retryMs = 25;
 
 /**
- * Returns the counters that show open requests in the HAProxy processes left over from a reload. A missing reply does
- * not mean that no requests are open, because the master does not reply while it reloads either. Error:
- * `TRAFFIC_UNKNOWN`.
+ * Returns the counters that show open requests in the old HAProxy processes that are left over from a reload. If
+ * HAProxy does not reply, it retries and finally throws `TRAFFIC_UNKNOWN`. It cannot assume that no requests are open,
+ * because the master is also silent while it reloads.
  */
 export async function openInPreviousProcesses(masterSocket: string, clock: Clock): Promise<readonly Counters[]> {
 	const endMs = clock.monotonicMs() + totalTimeoutMs;

@@ -14,16 +14,19 @@ import { instanceSuffix, isHttp } from "./route-meter.ts";
 import type { RouteWatch } from "./route-watch.ts";
 import type { TrafficWatch } from "./watch.ts";
 
-/** These limits keep a response below the one megabyte that the agent accepts. */
+/**
+ * The maximum number of routes for each view, and of instances for the `counts` view. These limits keep a response
+ * below the one megabyte that the agent accepts.
+ */
 const routesMax = { summary: 200, history: 4 };
 const instancesMax = 2_000;
 
-/**
- * `of` returns why a server is unreachable: an empty string if it accepts connections, or undefined if it has not been
- * tried.
- */
 interface Reachability {
-	of(server: Server): string | undefined;
+	/**
+	 * Returns why a server is unreachable, an empty string if it accepts connections, or undefined if it has not been
+	 * tried.
+	 */
+	connectError(server: Server): string | undefined;
 }
 
 interface Sources {
@@ -34,7 +37,10 @@ interface Sources {
 	readonly clock: Clock;
 }
 
-/** Handles this balancer's part of `GET /v1/disco/traffic`. Errors: `TRAFFIC_UNKNOWN`, `HAPROXY_REFUSED`. */
+/**
+ * Handles this balancer's part of `GET /v1/disco/traffic`. The `counts` view reads HAProxy's current counters, and the
+ * other views return the recorded history. Errors: `TRAFFIC_UNKNOWN`, `HAPROXY_REFUSED`.
+ */
 export async function handleTrafficQuestion(
 	{ Routes, Services, View, Probe: token }: TrafficQuestion,
 	{ traffic, reachability, snapshot, masterSocket, clock }: Sources,
@@ -57,9 +63,11 @@ export async function handleTrafficQuestion(
 	if (proxied.flatMap(({ claims }) => claims).length > instancesMax)
 		throw trafficUnknownError(`the routes have more than ${instancesMax} instances`);
 
-	// The current process is read first, so that a reload between the two reads cannot hide its requests.
+	// Read the current HAProxy process before the old ones. If a reload happens in between, its requests are then found
+	// among the old processes instead of being missed.
 	const watches = await Promise.all(proxied.map((route) => traffic.read(route)));
 	const previous = await openInPreviousProcesses(masterSocket, clock);
+
 	return watches.map((watch) => {
 		if (watch === undefined) throw trafficUnknownError("HAProxy did not return its counters");
 
@@ -80,6 +88,10 @@ function identify({ address, service }: Route): RouteTrafficDetail {
 	};
 }
 
+/**
+ * Returns the counts and the state of each instance. Requests that are still open in old HAProxy processes are
+ * included.
+ */
 function instanceCounts(
 	{ served, meter, ejected }: RouteWatch,
 	previous: readonly Counters[],
@@ -96,13 +108,15 @@ function instanceCounts(
 		const { tally, inRotation = false } = meter.instances.get(suffix) ?? {};
 		const counts = tally?.total.counts ?? noCounts;
 
-		const own = routeRows.filter(({ server = "" }) => instanceSuffix(server, backend.servers) === suffix);
+		const own = routeRows.filter(({ server: name = "" }) => instanceSuffix(name, backend.servers) === suffix);
 		const Open = own.reduce((sum, { open }) => sum + open, counts.Open);
 
 		const wanted = servers.get(suffix);
 		// A redirect needs no connection to its instance.
 		const isRedirect = route.options.redirect !== undefined;
-		const problem = isRedirect ? "" : wanted && reachability.of(wanted);
+		const problem = isRedirect ? "" : wanted && reachability.connectError(wanted);
+
+		// The reason for an ejection is empty during a trial, which is reported as standby and not as an ejection.
 		const isOnTrial = ejected?.get(suffix) === "";
 		const isSpare = wanted?.state === "ready" && wanted.weight === 0 && !ejected?.has(suffix);
 		const Probe = probeState(claim);

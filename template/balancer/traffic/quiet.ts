@@ -1,9 +1,9 @@
 import type { Counters } from "../../haproxy/index.ts";
 
 /**
- * Returns the number of connections that clients have made, or undefined while one is open. If two calls return the
- * same number, no route received a request in between. The mTLS link is excluded, because it carries probes and does
- * not use any route's backend.
+ * Returns the total number of client connections that HAProxy has accepted, or undefined while one is open. If two
+ * calls return the same number, no route received a request in between. The mTLS link's frontend is excluded, because
+ * it carries probes and does not use any route's backend.
  */
 export function closedConnections(frontends: readonly Counters[]): number | undefined {
 	const clientFrontends = frontends.filter(({ backend: name }) => name !== "link");

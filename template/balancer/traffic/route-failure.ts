@@ -10,8 +10,8 @@ import { RecentVisits, type Visits } from "./visits.ts";
  */
 const probesFailMs = 10_000;
 /**
- * Failures from fewer clients may come from a scanner or a forgotten browser tab. They still count after
- * `fewClientsMs`, because an API may have only one caller.
+ * Failures from fewer than `clientsMin` clients may come from a scanner or a forgotten browser tab. They are still
+ * reported once they have lasted for `fewClientsMs`, because an API may have only one caller.
  */
 const clientsMin = 3;
 const fewClientsMs = 300_000;
@@ -24,9 +24,16 @@ export interface RouteProblem {
 	readonly text: string;
 	/** The start of the incident, in RFC 3339. */
 	readonly since: string;
+	/**
+	 * What has revealed the problem:
+	 * - `probes`: the probes fail on all instances.
+	 * - `instance`: the probes fail on some instances that still get requests.
+	 * - `counts`: most of the visitors' requests fail.
+	 */
 	readonly evidence: "probes" | "instance" | "counts";
 }
 
+/** A problem whose start is given in monotonic time. */
 interface Verdict extends Omit<RouteProblem, "since"> {
 	readonly sinceMs: number;
 }
@@ -50,11 +57,12 @@ export class RouteFailure {
 		return this.#verdict;
 	}
 
-	/** Whether new instances need a probe. */
+	/** Whether the route has a problem or a lasting streak of failures, in which case new instances need a probe. */
 	get isSuspect(): boolean {
 		return this.#verdict !== undefined || this.#streak?.hasLasted === true;
 	}
 
+	/** Whether most of the current failures come from the forward auth service. */
 	get isLoginSuspect(): boolean {
 		return this.#streak !== undefined && isLoginFailure(this.#streak);
 	}
@@ -70,8 +78,8 @@ export class RouteFailure {
 	}
 
 	/**
-	 * If the probes do not reveal the problem, the broken site can still send some responses: 4xx, and those from a
-	 * working front page.
+	 * Returns which responses do not prove that the route has recovered. If only the visitors' requests have revealed the
+	 * problem, the site is partly working: it can still send 4xx responses, and if its probe works, any others too.
 	 */
 	get #inconclusiveResponses(): InconclusiveResponses {
 		const streak = this.#streak;
@@ -81,6 +89,7 @@ export class RouteFailure {
 		return this.#probeWorks ? "all" : "4xx";
 	}
 
+	/** Updates `problem` from the latest probe results and the visitors' requests. */
 	decide(probes: ProbeFindings, clock: Clock): void {
 		const nowMs = clock.monotonicMs();
 		this.#probeWorks = probes.state === "works";
@@ -93,13 +102,15 @@ export class RouteFailure {
 		// An outage keeps its start time when its evidence changes, but does not inherit the start time of an earlier
 		// warning.
 		const continues = previous !== undefined && (previous.isDown || !next?.isDown);
-		const since = continues ? previous.since : new Date(clock.nowMs() - nowMs + (next?.sinceMs ?? 0)).toISOString();
+		const toWallTime = (monotonicMs: number) => new Date(clock.nowMs() - nowMs + monotonicMs).toISOString();
+		const since = continues ? previous.since : toWallTime(next?.sinceMs ?? 0);
 		this.#verdict = next && { ...next, since };
 	}
 
 	/**
-	 * A good probe only ends a streak if something has changed since: either the probes were failing before, or the
-	 * instances are new.
+	 * Returns whether a successful probe shows that the streak is over. A probe can succeed throughout a streak, so it
+	 * only counts if something has changed: either the probes were failing before, or they began to succeed after the
+	 * last failure, as with new instances.
 	 */
 	#hasProbeEndedStreak(probes: ProbeFindings): boolean {
 		const streak = this.#streak;
@@ -109,12 +120,19 @@ export class RouteFailure {
 		return this.#verdict?.evidence === "probes" || probes.sinceMs > streak.lastMs;
 	}
 
+	/** Returns the route's current problem, if any. While the evidence is not conclusive, the previous verdict stays. */
 	#judge(probes: ProbeFindings, nowMs: number): Verdict | undefined {
 		const hasLasted = ({ sinceMs }: FailingProbes) => nowMs - sinceMs >= probesFailMs;
 		const streak = this.#streak;
 
 		if (probes.state === "fails") return hasLasted(probes) ? this.#judgeFailingProbes(probes) : this.#verdict;
-		if (streak?.hasLasted && isLoginFailure(streak)) return this.#judgeStreak(streak, false);
+
+		// Probes bypass forward auth, so their success says nothing about it.
+		if (streak?.hasLasted && isLoginFailure(streak)) {
+			const probeWorks = false;
+			return this.#judgeStreak(streak, probeWorks);
+		}
+
 		if (probes.state === "unknown") {
 			const hasRecovered = this.#verdict?.evidence === "counts" && streak === undefined;
 			return hasRecovered ? undefined : this.#verdict;
@@ -131,20 +149,23 @@ export class RouteFailure {
 	#judgeFailingProbes({ text, sinceMs }: FailingProbes): Verdict {
 		const { succeeded, lost, lastMs } = this.#recent.since(sinceMs);
 
-		// Changing a verdict takes clearer numbers than reaching the first one, so that it does not flap.
+		// It takes clearer numbers to change a verdict than to reach the first one, so that the verdict does not flap.
 		const previous = this.#verdict?.evidence === "probes" ? this.#verdict : undefined;
 		let mostSucceed = succeeded > lost;
 		if (previous?.isDown) mostSucceed = succeeded >= 5 && succeeded > 3 * lost;
 		else if (previous !== undefined) mostSucceed ||= lost < 3;
 
-		// Count the clients for which the front page fails. The stylesheets and images of an error page can make successes
-		// outnumber failures, but not by a factor of twenty.
+		// If the front page fails for several clients, the route is down even if most requests succeed, because those may
+		// just be the stylesheets and images of an error page. Such files cannot explain more than twenty successes per
+		// failure, though.
 		const clients = this.#clients.count(
 			Math.max(sinceMs - probesFailMs, lastMs - clientMemoryMs),
 			(each) => each.isFrontPage,
 		);
 		const failsAtFrontPage = clients >= clientsMin && 20 * lost >= succeeded;
 		if (!mostSucceed || failsAtFrontPage) {
+			// If a warning turns into an outage, the outage starts with the latest requests, and not with the first failed
+			// probe.
 			const downSinceMs = previous?.isDown === false ? Math.max(sinceMs, lastMs) : sinceMs;
 			return { evidence: "probes", isDown: true, text, sinceMs: downSinceMs };
 		}
@@ -161,8 +182,8 @@ export class RouteFailure {
 		const cause = describeBalancerCause(streak);
 		const isDown = (cause !== undefined || !probeWorks) && (hitsSeveral || hitsAll);
 
-		// The text keeps its original numbers, so that it is logged only once. Only a successful request can make the
-		// verdict less severe.
+		// Keep the previous verdict unless a warning has become an outage. Its text then keeps the original numbers, so it
+		// is logged only once. An outage never turns back into a warning here; it only ends with the streak.
 		const previous = this.#verdict?.evidence === "counts" ? this.#verdict : undefined;
 		if (previous !== undefined && (previous.isDown || !isDown)) return previous;
 		if (!isDown && !hitsSeveral && lastMs - startMs < fewClientsMs) return undefined;

@@ -27,6 +27,7 @@ export interface FailedRequest {
 interface Period {
 	readonly startMs: number;
 	readonly total: TrafficCounts;
+	/** The counts of each instance, by `MeteredInstance.id`. */
 	readonly byId: ReadonlyMap<string, TrafficCounts>;
 }
 
@@ -38,6 +39,10 @@ interface Dependencies {
 	readonly onResult: () => void;
 }
 
+/**
+ * Returns a summary with a count for each symptom, the start of the first failed request that reached no instance, and
+ * the time of the last failure.
+ */
 const emptyLogSummary = () => ({
 	abandoned: 0,
 	"hold-expired": 0,
@@ -47,8 +52,8 @@ const emptyLogSummary = () => ({
 });
 
 /**
- * Triggers probes in response to a route's symptoms, and passes both the symptoms and the probe results to
- * `RouteFailure`.
+ * Tracks whether one route works. It triggers probes in response to symptoms, such as failed or hanging requests, and
+ * passes both the symptoms and the probe results to `RouteFailure`, which decides.
  */
 export class RouteHealth {
 	readonly clients = new FailedClients();
@@ -61,7 +66,10 @@ export class RouteHealth {
 	#served: ServedRoute;
 	/** Summarizes this period's logged failures that the instances' counters do not show. */
 	#logged = emptyLogSummary();
-	/** The number of open requests that had not reached an instance at the last regular reading. */
+	/**
+	 * The number of open requests that had not reached an instance at the last regular reading. They are assumed to be
+	 * waiting for forward auth.
+	 */
 	#openAtForwardAuth = 0;
 
 	constructor(served: ServedRoute, meter: RouteMeter, { clock, prober, currentRoute, onResult }: Dependencies) {
@@ -77,6 +85,7 @@ export class RouteHealth {
 		return this.#failure.problem;
 	}
 
+	/** Updates the instances to probe after the route or its backend has changed. */
 	follow(served: ServedRoute): void {
 		const { route } = served;
 		const usable = this.#meter.usable(served);
@@ -98,6 +107,7 @@ export class RouteHealth {
 		this.probes.follow(new Map());
 	}
 
+	/** Records a failed request from HAProxy's log, and schedules a probe of the instances that may have caused it. */
 	requestFailed({ client, path, server, durationMs }: FailedRequest, symptom: Symptom, nowMs: number): void {
 		const suffix = instanceSuffix(server, this.#served.backend.servers);
 		const instance = this.#meter.instances.get(suffix);
@@ -123,6 +133,7 @@ export class RouteHealth {
 			.includes(normalize(path));
 	}
 
+	/** Processes the counts between two regular readings. */
 	endPeriod(period: Period, nowMs: number): void {
 		const visits = this.#countVisits(period, nowMs);
 		this.#logged = emptyLogSummary();
@@ -132,18 +143,21 @@ export class RouteHealth {
 	}
 
 	#suspect(suffix: string, { id, tally }: MeteredInstance, { startMs, byId }: Period, visits: Visits): void {
-		const probes = this.probes.of(id);
+		const probes = this.probes.get(id);
 		if (probes === undefined) return;
 
 		const suspicions = this.#suspicions.get(tally) ?? new CountSuspicions();
 		this.#suspicions.set(tally, suspicions);
-		const suspicion = suspicions.take(byId.get(id) ?? noCounts, probes.suspectedMs >= startMs);
+		const wasSuspected = probes.suspectedMs >= startMs;
+		const suspicion = suspicions.examine(byId.get(id) ?? noCounts, wasSuspected);
 		if (suspicion !== undefined) this.probes.suspect(id, suspicion);
 
-		// An ejected instance that merely responds is probed again, because it may have to stay ejected until it works.
+		// An ejected instance whose probe only got a 4xx response is probed again, because it may have to stay ejected
+		// until a probe succeeds.
 		if (this.#served.backend.ejected?.has(suffix) && probes.last?.State === "responds") probes.suspect("known symptom");
 
-		// An open problem needs a probe result from each instance, and a fresh one when requests start to succeed again.
+		// While the route has a problem, each instance needs a probe result. A failing instance is also probed sooner than
+		// planned if the visitors' requests start to succeed again.
 		const mayHaveRecovered = this.problem?.isDown && probes.failures > 0 && visits.succeeded > visits.failed;
 		const isUnknown = this.#failure.isSuspect && probes.last === undefined && !this.#failure.isLoginSuspect;
 		if (mayHaveRecovered || isUnknown) probes.suspect(isUnknown ? "comparison" : "new symptom");
@@ -153,11 +167,14 @@ export class RouteHealth {
 		const instances = [...byId.values()].reduce(addCounts, noCounts);
 		const { abandoned, "hold-expired": expiredHolds, "login-failed": failedLogins, firstMs, lastMs } = this.#logged;
 
-		// Without probes, clients that give up are the only way to distinguish a hanging site from long polls.
+		// Requests that clients gave up on only count as failures if probes are off. They are then the only way to
+		// distinguish a hanging site from long polls.
 		const unanswered = this.#served.route.options.probe === false ? abandoned : 0;
 		const failed = failedRequests(instances) + expiredHolds + failedLogins + unanswered;
 
-		// A forward auth service counts as working if it rejects a client or redirects it to the login page.
+		// A forward auth service also works if it rejects a client or redirects it to the login page. Such requests end
+		// without reaching an instance. They count as successes while the service is under suspicion, so that its recovery
+		// is noticed.
 		const openAtForwardAuth = total.Open - instances.Open;
 		const endedAtForwardAuth = total.Requests - instances.Requests - (openAtForwardAuth - this.#openAtForwardAuth);
 		const refused = this.#failure.isLoginSuspect || failedLogins > 0 ? endedAtForwardAuth - failed : 0;
@@ -167,8 +184,8 @@ export class RouteHealth {
 
 		const failedMs = lastMs >= startMs ? lastMs : nowMs;
 		const times = { startMs, failingSinceMs: Math.min(startMs, firstMs), failedMs };
-		const { Requests: begun, ClientErrors: clientErrors } = instances;
-		return { ...times, begun, succeeded, clientErrors, failed, failedLogins, expiredHolds };
+		const { Requests: started, ClientErrors: clientErrors } = instances;
+		return { ...times, started, succeeded, clientErrors, failed, failedLogins, expiredHolds };
 	}
 
 	decide(ejected: Ejected | undefined): void {

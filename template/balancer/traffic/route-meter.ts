@@ -7,6 +7,7 @@ import type { Route } from "../routes/types.ts";
 import { type Increase, ServerMeter } from "./server-meter.ts";
 import { addIncreases, noIncrease, Tally } from "./tally.ts";
 
+/** A route with its HAProxy backend. */
 export interface ServedRoute {
 	readonly route: Route;
 	readonly backend: RouteBackend;
@@ -18,7 +19,10 @@ export interface MeteredInstance {
 	/** Changes when the container is replaced by one with the same name. */
 	readonly id: string;
 	readonly tally: Tally;
-	/** Logged failures that the counters show as successes. They are added at the next reading. */
+	/**
+	 * Failures in HAProxy's log that its counters show as successes, such as gRPC errors. They are added to the tally at
+	 * the next reading.
+	 */
 	lateFailures: number;
 	inRotation: boolean;
 }
@@ -64,6 +68,7 @@ export class RouteMeter {
 		return new Map([...this.instances].filter(([suffix]) => suffixes.has(suffix)));
 	}
 
+	/** Adds the increases from one reading of the route's backend to the tallies. */
 	take(rows: readonly MeteredRow[], { route, backend }: ServedRoute): void {
 		const increases = new Map<string, Increase>();
 		const inRotation = new Set<string>();
@@ -82,6 +87,7 @@ export class RouteMeter {
 			instance.inRotation = inRotation.has(suffix);
 		}
 
+		// The row without a server is that of the backend as a whole.
 		const own = rows.find(({ counters }) => counters.server === undefined)?.increase ?? noIncrease;
 		const servers = [...increases.values()].reduce(addIncreases, noIncrease);
 		this.total.add(withFailures({ ...own, counts: routeCounts(route, own.counts, servers.counts) }, lateFailures));
@@ -96,8 +102,9 @@ function withFailures(increase: Increase, failures: number): Increase {
 }
 
 /**
- * Returns the counts of a whole route. They come from the backend, which also counts the balancer's own responses, such
- * as 502 for a reset. The response times come from the instances.
+ * Returns the counts of a whole route. They come from the backend, which also counts the balancer's own responses. A
+ * reset is therefore already included as a 502, so `Broken` is 0. The responses and their times come from the
+ * instances.
  */
 function routeCounts(route: Route, backend: TrafficCounts, { Responses, ResponseMs }: TrafficCounts): TrafficCounts {
 	return isHttp(route) ? { ...backend, Broken: 0, Responses, ResponseMs } : backend;
@@ -106,8 +113,8 @@ function routeCounts(route: Route, backend: TrafficCounts, { Responses, Response
 export const isHttp = ({ address }: Route) => address.scheme.startsWith("http");
 
 /**
- * Returns the `serverSuffix` of the instance behind a server. An instance's additional gRPC server is matched by its
- * address, which is all that it shares with the main server.
+ * Returns the `serverSuffix`, which identifies the instance behind an HAProxy server. An instance may have an
+ * additional server for gRPC. Its name lacks that suffix, so it is matched to the main server by its address.
  */
 export function instanceSuffix(name: string, servers: readonly Server[]): string {
 	const grpc = name.startsWith("grpc.") ? servers.find((server) => server.name === name) : undefined;
@@ -121,7 +128,8 @@ export interface MeteredRow {
 }
 
 /**
- * Remembers the last counters of a backend in one HAProxy process. It outlives a route, because backends are reused.
+ * Remembers the last counters of a backend in one HAProxy process, to compute how much they have increased. It is
+ * separate from `RouteMeter`, because a backend and its counters can be reused for another route.
  */
 export class BackendMeter {
 	#meters = new Map<string | undefined, ServerMeter>();

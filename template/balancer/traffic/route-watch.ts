@@ -10,11 +10,11 @@ import { type FailedRequest, RouteHealth } from "./route-health.ts";
 import { isHttp, type MeteredRow, RouteMeter, type ServedRoute } from "./route-meter.ts";
 import type { Symptom } from "./symptom.ts";
 
-/** Log lines trigger a reading at most this often. */
+/** Besides the regular readings of HAProxy's counters, suspicious log lines trigger early ones, at most this often. */
 const earlyReadingMs = 100;
 /**
- * To trigger a reading, open requests must exceed their usual peak by `peakMargin` in two samples that are `peakMsMin`
- * to `peakMsMax` apart.
+ * To trigger a reading, the number of open requests must exceed its usual peak by `peakMargin` in two samples that are
+ * `peakMsMin` to `peakMsMax` apart. A single sample could be a short burst.
  */
 const peakMargin = 4;
 const [peakMsMin, peakMsMax] = [80, 1_000];
@@ -109,7 +109,10 @@ export class RouteWatch {
 		this.#updateEjections(nowMs);
 	}
 
-	/** Called after each regular reading. Returns the counts since the previous one. */
+	/**
+	 * Called after each regular reading. Returns the counts since the previous one, in total and by instance name.
+	 * `seconds` is infinite for the first period, whose start is unknown.
+	 */
 	endPeriod(seconds: number, nowMs: number): { total: TrafficCounts; instances: ReadonlyMap<string, TrafficCounts> } {
 		const total = this.meter.total.endPeriod(seconds);
 		const byId = new Map<string, TrafficCounts>();
@@ -162,10 +165,11 @@ export class RouteWatch {
 			inRotation,
 			isSticky: route.options.sticky === true,
 			failedClients: (sinceMs) => clients.count(sinceMs, (failure) => failure.suffix === suffix),
-			probes: probes.of(id),
+			probes: probes.get(id),
 		}));
 	}
 
+	/** Stores the current ejections, and reports the changes. `byId` has the reason for each ejected instance. */
 	#setEjected(byId: ReadonlyMap<string, string> | undefined): void {
 		if (this.ejected === undefined && !byId?.size) return;
 		const { onEvent, onEjections } = this.#dependencies;
@@ -174,7 +178,8 @@ export class RouteWatch {
 		for (const [suffix, { id, name }] of this.meter.instances) {
 			const [before, now] = [this.ejected?.get(suffix), byId?.get(id)];
 			if (now !== undefined) ejected.set(suffix, now);
-			// A hanging instance has not been probed yet, and must not be readmitted while it still hangs.
+			// Probe a newly ejected instance. If it hangs, it has caused no failure that would trigger a probe, and only a
+			// failed probe keeps it from being readmitted too early.
 			if (now !== undefined && before === undefined) this.health.probes.suspect(id, "new symptom");
 
 			// A trial ejection has an empty reason, and is not reported as an event.

@@ -1,13 +1,14 @@
 import type { TrafficCounts } from "../../../lib/api/index.ts";
 import type { Counters } from "../../haproxy/index.ts";
 
-/** HAProxy averages this many response times, and rounds the result to milliseconds. */
+/** HAProxy reports a moving average over this many response times, rounded to milliseconds. */
 const averagedResponses = 1_024;
+/** The error that this rounding can cause in the estimated sum of the response times. */
 const roundingErrorMs = 2 * averagedResponses;
 /** Above this mean response time, a server probably has long polls. */
 const longPollMs = 500;
 
-/** The traffic between two readings. */
+/** The amount by which a server's counters have increased between two readings. */
 export interface Increase {
 	readonly counts: TrafficCounts;
 	/** The number of requests that a sticky cookie sent to the server. */
@@ -17,13 +18,19 @@ export interface Increase {
 
 type Counter = { [Name in keyof Counters]: Counters[Name] extends number ? Name : never }[keyof Counters];
 
-/** Turns the readings of one row of HAProxy's counters into increases. */
+/**
+ * Turns the readings of one row of HAProxy's cumulative counters, for a server or a whole backend, into increases. It
+ * also estimates what HAProxy does not report, such as the number of requests that are waiting for a response.
+ */
 export class ServerMeter {
 	#last: Counters | undefined;
+	/** The number of requests so far, not counting retries. */
 	#delivered = 0;
+	/** The estimated number of requests that had no response headers yet at the last reading. */
 	#waiting = 0;
 	/** Tracks HAProxy's average, but ignores changes of one millisecond, which may be due to rounding. */
 	#steadyMs = 0;
+	/** The negative remainder of earlier estimates, which is subtracted from the next ones. */
 	#carriedMs = 0;
 
 	/**
@@ -37,28 +44,31 @@ export class ServerMeter {
 	take(now: Counters): Increase {
 		const added = (name: Counter) => Math.max(0, now[name] - (this.#last?.[name] ?? 0));
 
+		// A server counts each connection attempt as a request, whereas a backend does not.
 		const delivered = now.server === undefined ? now.requests : now.requests - now.retries;
 		const Requests = Math.max(0, delivered - this.#delivered);
 		this.#delivered += Requests;
 
-		// Interim responses are counted in addition to the final one, so a 1xx only counts for requests that have no other
-		// response.
+		// A 1xx response can be final (a WebSocket upgrade), or precede another response (100 Continue). So 1xx responses
+		// are only counted up to the number of requests that could have received a response.
 		const expected = Math.max(0, this.#waiting + Requests - added("connectErrors"));
 		const responded =
 			now.informational === 0 ? added("responses") : Math.min(added("responses") + added("informational"), expected);
 
-		// The balancer at the other end of the mTLS link reports a reset as status 902.
+		// If the instance is behind the mTLS link, the balancer at the other end reports a reset as status 902, which
+		// HAProxy counts under other statuses.
 		const remoteResets = now.server?.includes(".link-") ? added("otherStatuses") : 0;
 		const Responses = Math.max(0, responded - remoteResets);
 		const withoutResponse = this.#waiting + Requests - responded - added("connectErrors");
 
-		// HAProxy may count a header error twice. The number of requests that ended without a response shows whether it
-		// did.
+		// HAProxy may count a header error twice, so the real number is between half of the counter and all of it. The
+		// number of requests that ended without a response determines where in that range it is.
 		const headerErrors = clamp(withoutResponse - now.open, Math.ceil(added("headerErrors") / 2), added("headerErrors"));
 		const Broken = added("connectErrors") + headerErrors + remoteResets;
 
-		// HAProxy does not report whether a client left before the headers. With long polls, it is safer to overestimate
-		// the number of waiting requests.
+		// HAProxy does not report whether a client left before or after the response headers. Normally, assume that it was
+		// still waiting. With long polls, do not subtract these clients, because it is safer to overestimate the number of
+		// waiting requests.
 		const abandoned = now.averageMs < longPollMs ? added("clientAborts") : 0;
 		this.#waiting = clamp(withoutResponse - headerErrors - abandoned, 0, now.open);
 
@@ -91,6 +101,7 @@ export class ServerMeter {
 		const decayed = count === 0 ? averagedResponses : count / Math.expm1(count / averagedResponses);
 		const estimateMs = count * averageMs + Math.min(previous, decayed) * movedMs + this.#carriedMs;
 
+		// The sum can be neither negative nor larger than if every response had been the slowest.
 		const possibleMs = clamp(estimateMs, 0, count * slowestMs);
 		this.#carriedMs = clamp(estimateMs - possibleMs, -roundingErrorMs, 0);
 		return Math.round(possibleMs);

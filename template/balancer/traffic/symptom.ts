@@ -6,5 +6,7 @@ export type Symptom =
 	| "failed-late"
 	/** The client gave up before the response arrived. */
 	| "abandoned"
+	/** The request waited for an instance (`ROUTE_HOLD`), but none became available. */
 	| "hold-expired"
+	/** The forward auth service has failed or did not respond. */
 	| "login-failed";

@@ -25,6 +25,7 @@ export class Tally {
 	#periodStart = noCounts;
 
 	add(increase: Increase): void {
+		// Gauges are current values and not sums, so the new ones replace the previous ones.
 		const withoutGauges = { ...this.total.counts, Open: 0, Waiting: 0, SlowestMs: 0 };
 		this.total = addIncreases({ ...this.total, counts: withoutGauges }, increase);
 	}
@@ -35,6 +36,7 @@ export class Tally {
 		const period = countsSince(this.#periodStart, counts);
 		this.#periodStart = counts;
 
+		// Rates are rounded to one decimal place.
 		const rate = (count: number) => Math.round((10 * count) / seconds) / 10;
 		const MeanMs = period.Responses > 0 ? Math.round(meanResponseMs(period)) : this.report.MeanMs;
 		const report = {

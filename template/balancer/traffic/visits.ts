@@ -2,16 +2,20 @@
 export interface Visits {
 	readonly startMs: number;
 	/** The number of requests that began, some of which may still be waiting for a response. */
-	readonly begun: number;
+	readonly started: number;
 	readonly succeeded: number;
 	/** The part of `succeeded` that has a 4xx status. */
 	readonly clientErrors: number;
 	readonly failed: number;
-	/** These two count the failed requests that never reached an instance. */
+	/**
+	 * The parts of `failed` that never reached an instance, because forward auth failed or because no instance became
+	 * available in time.
+	 */
 	readonly failedLogins: number;
 	readonly expiredHolds: number;
-	/** When the first failed request began, as far as the log shows, and when the last one failed. */
+	/** When the first failed request began, as far as the log shows. */
 	readonly failingSinceMs: number;
+	/** When the last request failed. */
 	readonly failedMs: number;
 }
 
@@ -20,6 +24,7 @@ const recentRequests = 20;
 
 /** Remembers the latest requests to a route, no matter how old they are. */
 export class RecentVisits {
+	/** Newest first. */
 	#periods: readonly Visits[] = [];
 
 	add(visits: Visits): void {
@@ -36,19 +41,20 @@ export class RecentVisits {
 	}
 
 	/**
-	 * Sums the periods that began at or after `sinceMs`. `lost` includes requests that have not received a response yet.
+	 * Sums the periods that began at or after `sinceMs`. `lost` counts the requests that have failed or have no response
+	 * yet, and `lastMs` is the start of the newest period.
 	 */
 	since(sinceMs: number): { readonly succeeded: number; readonly lost: number; readonly lastMs: number } {
 		const periods = this.#periods.filter(({ startMs }) => startMs >= sinceMs);
-		const sum = (name: "begun" | "succeeded" | "failed") => periods.reduce((total, each) => total + each[name], 0);
+		const sum = (name: "started" | "succeeded" | "failed") => periods.reduce((total, each) => total + each[name], 0);
 
 		const succeeded = sum("succeeded");
 		return {
 			succeeded,
-			lost: Math.max(sum("failed"), sum("begun") - succeeded),
+			lost: Math.max(sum("failed"), sum("started") - succeeded),
 			lastMs: periods[0]?.startMs ?? sinceMs,
 		};
 	}
 }
 
-const requestsIn = ({ begun, succeeded, failed }: Visits) => Math.max(begun, succeeded + failed);
+const requestsIn = ({ started, succeeded, failed }: Visits) => Math.max(started, succeeded + failed);

@@ -33,8 +33,8 @@ import { noTraffic } from "./tally.ts";
 const earlyPauseMs = 20;
 
 /**
- * Returns the interval between readings of all counters. It grows with the number of backends, because HAProxy sends
- * more than a kilobyte for each.
+ * Returns the interval between regular readings, which fetch all of HAProxy's counters. It grows with the number of
+ * backends, because HAProxy sends more than a kilobyte for each.
  */
 export function regularReadingMs(snapshot: Snapshot | undefined): number {
 	return Math.max(3_000, 3 * (snapshot?.backends.size ?? 0));
@@ -65,11 +65,14 @@ export class TrafficWatch {
 	/** The routes that have had traffic, by key. */
 	readonly #routes = new Map<string, RouteWatch>();
 	readonly #backends = new Map<string, BackendMeter>();
+	/** The servers to which HAProxy has failed to connect. */
 	#unconnectable = new Set<string>();
+	/** The HAProxy process of the last reading. A new process starts with new counters. */
 	#pid: number | undefined;
-	/** The last regular reading, and the number of connections before it. */
+	/** The last regular reading, and the number of client connections that HAProxy had accepted before it. */
 	#last: { readonly connections: number | undefined; readonly counters: readonly Counters[] } | undefined;
 	#periodStartMs = -Infinity;
+	/** The main loop's current pause. Aborting `ended` cuts it short, when a reading is due earlier. */
 	#sleep = { untilMs: -Infinity, ended: new AbortController() };
 
 	constructor(dependencies: Dependencies) {
@@ -87,13 +90,15 @@ export class TrafficWatch {
 		try {
 			while (!signal.aborted) {
 				const intervalMs = regularReadingMs(snapshot());
-				// Aligning with the shared timer beat shortens one period, so this is only done while no client is connected.
+				// An idle balancer aligns this timer with its other ones, so that it wakes up less often. That shortens one
+				// period, so it is only done while no client is connected.
 				const isQuiet = activity.isIdle && this.#last?.connections !== undefined;
-				await this.#readEarlyUntil(
-					clock.monotonicMs() + (isQuiet ? untilBeatMs(intervalMs, clock) : intervalMs),
-					signal,
-				);
-				if (!signal.aborted && (await this.#read((ask) => this.#allCounters(ask)))) this.#endPeriod();
+				const nextReadingMs = clock.monotonicMs() + (isQuiet ? untilBeatMs(intervalMs, clock) : intervalMs);
+				await this.#readEarlyUntil(nextReadingMs, signal);
+				if (signal.aborted) break;
+
+				const hasRead = await this.#read((ask) => this.#allCounters(ask));
+				if (hasRead) this.#endPeriod();
 			}
 		} catch (error) {
 			// Drop all ejections, because nothing would readmit the instances after this loop has failed.
@@ -106,6 +111,9 @@ export class TrafficWatch {
 		}
 	}
 
+	/**
+	 * Waits until `endMs`. In the meantime, it reads the counters of each route for which an early reading becomes due.
+	 */
 	async #readEarlyUntil(endMs: number, signal: AbortSignal): Promise<void> {
 		const { clock } = this.#dependencies;
 
@@ -126,7 +134,8 @@ export class TrafficWatch {
 
 	/** Handles a line of HAProxy's log, and schedules an early reading of the counters if the request looks bad. */
 	requestLogged(line: RequestSample, symptom: Symptom | undefined): void {
-		const watch = line.server === "" && symptom === undefined ? undefined : this.#watchForBackend(line.backend);
+		const isIrrelevant = line.server === "" && symptom === undefined;
+		const watch = isIrrelevant ? undefined : this.#watchForBackend(line.backend);
 		if (watch === undefined) return;
 
 		const nowMs = this.#dependencies.clock.monotonicMs();
@@ -159,8 +168,9 @@ export class TrafficWatch {
 		if (connections !== undefined && connections === this.#last?.connections) return this.#last.counters;
 
 		const all = await ask(countersCommand);
+		const mayCreate = false;
 		const watched = all.filter(
-			({ backend, requests }) => requests > 0 || this.#watchForBackend(backend, false) !== undefined,
+			({ backend, requests }) => requests > 0 || this.#watchForBackend(backend, mayCreate) !== undefined,
 		);
 		const names = new Set(watched.map(({ backend }) => backend));
 		this.#last = { connections, counters: all.filter(({ backend }) => names.has(backend)) };
@@ -210,6 +220,10 @@ export class TrafficWatch {
 		if (watch.dueMs < this.#sleep.untilMs) this.#sleep.ended.abort();
 	}
 
+	/**
+	 * Returns the watch of the route that uses this backend, updated to the current snapshot. If there is none yet, it
+	 * creates one unless `mayCreate` is false.
+	 */
 	#watchForBackend(backendName: string, mayCreate = true): RouteWatch | undefined {
 		const { route, backend } = this.#dependencies.snapshot()?.backends.get(backendNumber(backendName) ?? 0) ?? {};
 		if (route === undefined || backend === undefined) return undefined;
@@ -255,7 +269,8 @@ export class TrafficWatch {
 	#endPeriod(): void {
 		const { clock, activity, snapshot } = this.#dependencies;
 		const [nowMs, endMs] = [clock.monotonicMs(), Math.round(clock.nowMs())];
-		// The first period has no known length, because HAProxy may be older than this process.
+		// The length of the first period is infinite, meaning unknown, because HAProxy may have been counting since before
+		// this process started.
 		const lengthMs = nowMs - this.#periodStartMs;
 		this.#periodStartMs = nowMs;
 		this.history.advance(endMs);
@@ -280,8 +295,10 @@ export class TrafficWatch {
 		]);
 	}
 
-	/** Returns the traffic of a route or, if `server` is given, of the instance behind that server. */
-	of(route: string, server?: string): RouteTraffic {
+	/**
+	 * Returns the traffic of the route with this key or, if `server` is specified, of the instance behind that server.
+	 */
+	stats(route: string, server?: string): RouteTraffic {
 		const meter = this.#routes.get(route)?.meter;
 		const tally = server === undefined ? meter?.total : meter?.instances.get(serverNameSuffix(server))?.tally;
 		return tally?.report ?? noTraffic;

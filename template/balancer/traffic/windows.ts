@@ -12,8 +12,8 @@ export interface Window {
 }
 
 /**
- * Keeps a few readings of the same instances, with wider gaps between older ones. A busy route is then judged by its
- * last second, and a quiet one by its last minutes.
+ * Keeps a few readings of the same instances, with wider gaps between older ones. Each reading starts a window that
+ * ends at the newest one. A busy route can then be judged by its last second, and a quiet one by its last minutes.
  */
 export class Windows {
 	#readings: { readonly atMs: number; readonly totals: readonly Increase[] }[] = [];
@@ -23,6 +23,7 @@ export class Windows {
 		this.#readings = [];
 
 		for (const [at, reading] of recent.entries()) {
+			// Keep a reading only if dropping it would leave a gap of more than half its age.
 			const gapMs = (recent[at + 1]?.atMs ?? nowMs) - (this.#readings.at(-1)?.atMs ?? -Infinity);
 			if (gapMs > (nowMs - reading.atMs) / 2) this.#readings.push(reading);
 		}
@@ -45,10 +46,12 @@ export class Windows {
 }
 
 /**
- * Discounts the symptoms that a few visitors with sticky cookies may have caused, because their requests never reach
- * the siblings. Each of the `failedClients` still counts once.
+ * Returns an instance's counts without the failures and hangs that a few visitors with sticky cookies may have caused.
+ * Their requests never reach the siblings, so they would distort a comparison. Each of the `failedClients` still counts
+ * once.
  */
 export function withoutPinnedVisitors({ counts, pinned }: Increase, failedClients: number): TrafficCounts {
+	// Assume that each request with a sticky cookie (`pinned`) was one of the symptoms.
 	const proven = (symptoms: number) => Math.min(symptoms, Math.max(symptoms - pinned, failedClients));
 
 	const failed = proven(failedRequests(counts));

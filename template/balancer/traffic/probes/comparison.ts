@@ -2,8 +2,8 @@ import { failedProbesText } from "../../../../lib/routes/incidents.ts";
 import type { InstanceProbes } from "./instance-probes.ts";
 
 /**
- * If a sibling's probe has also failed within this time, the page may fail intermittently on all instances, so more
- * failures are required.
+ * A sibling is another instance of the same route. If its probe has also failed within `flakyMs`, the page may be
+ * failing intermittently on all instances. It then takes `flakyFailuresMin` failures in a row to blame one instance.
  */
 const flakyMs = 120_000;
 const flakyFailuresMin = 6;
@@ -15,27 +15,32 @@ export type ProbeState = Pick<
 	"last" | "failures" | "hasFailedTwice" | "sinceMs" | "endedMs" | "failedMs"
 >;
 
+/**
+ * A probe `responds` if it got any response that is not a failure, including a 4xx. It `works` if it got a 2xx or 3xx.
+ */
 const responds = ({ last, failures }: ProbeState) => last !== undefined && failures === 0;
 const works = ({ last }: ProbeState) => last?.State === "works";
 
 /**
- * Returns the evidence against an instance whose probes are failing, if a sibling has done better since the failures
- * began.
+ * Compares an instance whose probes are failing with its siblings. Returns the evidence against it if a sibling has
+ * done better since the failures began, and undefined otherwise.
  */
 export function compareProbes(
 	own: ProbeState,
 	siblings: readonly ProbeState[],
 ): { readonly text: string; readonly siblingWorks: boolean } | undefined {
-	const isSteady = ({ failedMs }: ProbeState) => own.failures >= flakyFailuresMin || failedMs < own.sinceMs - flakyMs;
+	const hasNoRecentFailure = ({ failedMs }: ProbeState) => failedMs < own.sinceMs - flakyMs;
 
-	// Instances that failed together also recover together, so a failure from before the sibling's recovery proves
-	// nothing.
-	const ownStartMs = own.endedMs - (own.last?.DurationMs ?? 0);
-	const isAhead = ({ failedMs, sinceMs }: ProbeState) =>
-		failedMs < own.sinceMs - flakyMs || ownStartMs > sinceMs + recoveryMs;
-	const better = siblings.filter(
-		(each) => responds(each) && each.endedMs >= own.sinceMs && isSteady(each) && isAhead(each),
-	);
+	// Instances that failed together also recover together. So if a sibling has failed recently too, this instance's last
+	// probe only counts if it started after the sibling had recovered.
+	const lastProbeStartMs = own.endedMs - (own.last?.DurationMs ?? 0);
+	const hasRecoveredFirst = ({ sinceMs }: ProbeState) => lastProbeStartMs > sinceMs + recoveryMs;
+
+	const better = siblings.filter((sibling) => {
+		const hasRespondedSince = responds(sibling) && sibling.endedMs >= own.sinceMs;
+		if (!hasRespondedSince) return false;
+		return hasNoRecentFailure(sibling) || (own.failures >= flakyFailuresMin && hasRecoveredFirst(sibling));
+	});
 
 	const best = better.find(works) ?? better[0];
 	if (best === undefined) return undefined;
@@ -53,9 +58,12 @@ export function decideReadmission(
 	siblings: readonly ProbeState[],
 ): "no" | "now" | "later" {
 	if (own === undefined) return "later";
-	if (siblings.length > 0 && siblings.every(({ hasFailedTwice }) => hasFailedTwice))
-		return own.failures === 0 ? "now" : "later";
 
+	// If all siblings are failing, there is no reason to keep the instance out, and it is needed if its own probe passes.
+	const allSiblingsFail = siblings.length > 0 && siblings.every(({ hasFailedTwice }) => hasFailedTwice);
+	if (allSiblingsFail) return own.failures === 0 ? "now" : "later";
+
+	// A 4xx response is not good enough if a sibling serves the same page successfully.
 	const hasOnlyResponded = own.last?.State === "responds" && siblings.some(works);
 	return own.failures > 0 || hasOnlyResponded ? "no" : "later";
 }

@@ -1,6 +1,7 @@
 import { groupBy } from "../../../../lib/collections/group-by.ts";
 import type { InstanceProbes } from "./instance-probes.ts";
 
+/** Limits the instance names and the distinct failures in a message. */
 const namesMax = 3;
 const textsMax = 2;
 
@@ -25,8 +26,8 @@ export type ProbeFindings =
 	/** Two probes in a row have failed on every instance. */
 	| ({ readonly state: "fails" } & FailingProbes)
 	/**
-	 * The state is the best result of any instance. `failing` describes the instances that fail but still receive
-	 * requests.
+	 * At least one instance responds. The state is `works` if any probe got a 2xx or 3xx response, and `responds`
+	 * otherwise. `failing` describes the instances whose probes fail, but that still receive requests.
 	 */
 	| { readonly state: "works" | "responds"; readonly sinceMs: number; readonly failing: FailingProbes | undefined };
 

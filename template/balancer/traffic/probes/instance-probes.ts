@@ -4,14 +4,19 @@ import type { ProbeReason } from "./prober.ts";
 import type { ProbeResult } from "./result.ts";
 
 /**
- * The longest pause between two probes, for each kind of suspicion. For example, a client's first failure is a new
- * symptom, and its next failure is a known one.
+ * The longest pause between two probes, for each reason to suspect an instance:
+ * - `comparison`: its result is needed now, usually to compare it with another instance.
+ * - `new symptom`: something has changed, such as a client's first failure.
+ * - `known symptom`: a symptom has occurred again, such as that client's next failure.
  */
 const pauseMsMax = { comparison: 0, "new symptom": 5_000, "known symptom": 60_000 };
 const firstPauseMs = 1_000;
 /** The backoff is reset after this long without a probe. */
 const backoffResetMs = 120_000;
-/** Once a probe has taken this long, the siblings are probed too, so that their timeouts overlap. */
+/**
+ * Once a probe has taken this long, the route's other instances are probed too. If they all hang, their probes then
+ * time out together instead of one after another.
+ */
 const slowMs = 1_000;
 
 export type Suspicion = keyof typeof pauseMsMax;
@@ -33,13 +38,17 @@ export class InstanceProbes {
 	failures = 0;
 	/** When the first probe of the current run of failed or successful probes started. */
 	sinceMs = Infinity;
+	/** When the last probe ended. */
 	endedMs = -Infinity;
+	/** When the last failed probe ended. */
 	failedMs = -Infinity;
+	/** When `suspect` was last called. */
 	suspectedMs = -Infinity;
 	readonly #dependencies: Dependencies;
 	/** The number of probes since the backoff was last reset. */
 	#probes = 0;
 	#next: { readonly dueMs: number; readonly timer: Timer } | undefined;
+	/** The probe in progress, and the suspicion that has come up since it started. */
 	#running: { suspicion: Suspicion | undefined; readonly slowTimer: Timer } | undefined;
 	#isStopped = false;
 
@@ -51,12 +60,14 @@ export class InstanceProbes {
 		return this.failures >= 2;
 	}
 
+	/** Schedules a probe. Repeated suspicions back off, up to the limit for their kind. */
 	suspect(suspicion: Suspicion): void {
 		const nowMs = this.#dependencies.clock.monotonicMs();
 		this.suspectedMs = nowMs;
 
 		if (this.#running !== undefined) {
-			// The running probe is recent enough for a comparison, but may have passed before this symptom began.
+			// The running probe is recent enough for a comparison. But it may have succeeded before this symptom began, so
+			// remember the most urgent symptom, and probe again afterwards.
 			if (suspicion !== "comparison" && this.#running.suspicion !== "new symptom") this.#running.suspicion = suspicion;
 			return;
 		}
@@ -72,6 +83,7 @@ export class InstanceProbes {
 		this.#running?.slowTimer.cancel();
 	}
 
+	/** Schedules a probe, unless an earlier one is already scheduled. */
 	#schedule(dueMs: number): void {
 		const { clock } = this.#dependencies;
 		if (this.#isStopped || dueMs >= (this.#next?.dueMs ?? Infinity)) return;
@@ -96,7 +108,8 @@ export class InstanceProbes {
 		if (this.#isStopped) return;
 
 		if (result === undefined) {
-			// The instance is currently unavailable. If it comes back, it still takes a probe to clear its problem.
+			// No probe could be sent, because the instance is unavailable. If it was failing, try again later, because only a
+			// successful probe can clear its problem.
 			if (this.failures > 0) this.#schedule(clock.monotonicMs() + pauseMsMax["new symptom"]);
 			return;
 		}
@@ -114,7 +127,8 @@ export class InstanceProbes {
 		const hasFailed = result.State === "fails";
 		const wasFailing = this.failures > 0;
 		if (this.last === undefined || hasFailed !== wasFailing) this.sinceMs = startMs;
-		// The next failure of a recovered instance must be probed immediately.
+
+		// Reset the backoff after a real outage, so that the next failure of the recovered instance is probed immediately.
 		this.#probes = this.hasFailedTwice ? 0 : this.#probes + 1;
 
 		this.last = result;

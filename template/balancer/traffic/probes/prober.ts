@@ -4,8 +4,10 @@ import { errorOutcome, type ProbeResult, responseOutcome, timeoutOutcome } from 
 import type { SendProbe } from "./send.ts";
 
 /**
- * Each reason for a probe has its own slots, so that hanging routes cannot delay a new suspicion or a deployment. A
- * probe holds its slot for at least `slotMsMin`, which limits the balancer to 128 probes per second.
+ * The number of concurrent probes for each reason: an instance is under `suspicion`, it has a known `problem` and is
+ * being checked for recovery, or a `deployment` has requested the probe. The slots are separate, so that hanging routes
+ * cannot delay a new suspicion or a deployment. A probe holds its slot for at least `slotMsMin`, which limits the
+ * balancer to 128 probes per second.
  */
 const slots = { suspicion: 32, problem: 16, deployment: 16 };
 const slotMsMin = 500;
@@ -89,8 +91,8 @@ export class Prober {
 		this.#busyTargets.add(key);
 		const result = await this.#exchange(request);
 
-		// Anyone with read access to the API can request deployment probes, so their target also stays blocked until the
-		// slot is free.
+		// Anyone with read access to the API can request deployment probes. So that they cannot flood an instance, the
+		// target stays blocked until the slot is free.
 		const holdsTarget = queue.reason === "deployment";
 		if (!holdsTarget) this.#busyTargets.delete(key);
 
@@ -113,6 +115,7 @@ export class Prober {
 			(response) => responseOutcome(request, response),
 			(error: unknown) => {
 				if (!running.signal.aborted) return errorOutcome(request, error);
+				// A probe that was canceled for any other reason has no result.
 				return running.signal.reason === timedOut ? timeoutOutcome(request) : undefined;
 			},
 		);

@@ -8,8 +8,8 @@ import type { Route } from "../../routes/types.ts";
 const probeTimeoutMs = 10_000;
 
 /**
- * An address reserved for documentation. Applications trust loopback and private addresses, and a probe must not gain
- * any privileges.
+ * The client address in a probe's headers. It is reserved for documentation. A loopback or private address is avoided,
+ * because applications often trust those, and a probe must not gain any privileges.
  */
 const clientAddress = "192.0.2.1";
 
@@ -24,7 +24,7 @@ export interface ProbeRequest {
 	/** Header names are lowercase. */
 	readonly headers: Readonly<Record<string, string>>;
 	readonly timeoutMs: number;
-	/** The path as a visitor would type it. */
+	/** The path as a visitor would type it, for messages. */
 	readonly displayPath: string;
 }
 
@@ -45,6 +45,7 @@ export function probeRequest(route: Route, claim: Claim, options: RouteOptions):
 	if (endpoint === undefined || !isProbed(route, claim, options)) return undefined;
 
 	const visitorPath = probedPath(route, options);
+	const queryString = visitorPath.slice(withoutQuery(visitorPath).length);
 	const { path, prefix } = rewritePath(visitorPath, route.address.path, options);
 
 	const headers = visitorHeaders(route);
@@ -60,7 +61,7 @@ export function probeRequest(route: Route, claim: Claim, options: RouteOptions):
 		port: endpoint.port,
 		protocol,
 		...(instance.Link?.way === "linked" && { linkName: linkServerName(instance, protocol, instance.Link.name) }),
-		path: path + visitorPath.slice(withoutQuery(visitorPath).length),
+		path: path + queryString,
 		headers: Object.fromEntries(headers),
 		timeoutMs: Math.min(probeTimeoutMs, 1_000 * (options.timeout ?? Infinity)),
 		displayPath: withoutQuery(visitorPath),
@@ -72,7 +73,9 @@ export function probedPath({ address }: Route, options: RouteOptions): string {
 	return options.probe || options.exact || address.wholePath || address.path || "/";
 }
 
-/** Returns the headers that haproxy.ctmpl adds. */
+/**
+ * Returns the headers that an instance would receive with a visitor's request, including those that haproxy.ctmpl adds.
+ */
 function visitorHeaders({ address }: Route): Map<string, string> {
 	const host = address.host.replace("*", "disco-probe");
 
@@ -88,7 +91,10 @@ function visitorHeaders({ address }: Route): Map<string, string> {
 	]);
 }
 
-/** Applies the rules of rewrite.ctmpl and strip.ctmpl, in that order. The result has no query string. */
+/**
+ * Rewrites a path as HAProxy would, with the rules of rewrite.ctmpl and then those of strip.ctmpl. Returns the new path
+ * without its query string, and the prefix that was removed.
+ */
 function rewritePath(visitorPath: string, routePath: string, { rewrite, strip = [] }: RouteOptions) {
 	let path = withoutQuery(visitorPath);
 	let prefix = "";

@@ -8,10 +8,13 @@ import type { Prober } from "./prober.ts";
 import { isProbed, probedPath, probeRequest } from "./request.ts";
 import { type CurrentRoute, probeTarget } from "./target.ts";
 
-/** Twice the number of probes that a single request can ask for. */
+/** Limits the cached results to twice the number of probes that a single query can request. */
 const resultsMax = 4_000;
 
-/** The probes that `disco deploy` asks for: one for each token and instance. */
+/**
+ * The probes that `disco deploy` requests. It polls with a token of its choice, and each token causes one probe per
+ * instance. A new token therefore requests a new probe.
+ */
 export class RequestedProbes {
 	readonly #prober: Prober;
 	readonly #currentRoute: CurrentRoute;
@@ -28,7 +31,7 @@ export class RequestedProbes {
 	 * does.
 	 */
 	stateOf(token: string, route: Route, claim: Claim): InstanceProbe | undefined {
-		// Remote instances are skipped, because the balancer on their machine receives the same request.
+		// Remote instances are skipped, because the balancer on their machine receives the same query and probes them.
 		const isRemote = claim.instance.Link?.way === "linked" || claim.instance.Link?.way === "down";
 		if (isRemote || !isProbed(route, claim, claim.options)) return undefined;
 

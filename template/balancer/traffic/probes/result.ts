@@ -4,6 +4,11 @@ import type { ProbeRequest } from "./request.ts";
 import type { ProbeResponse } from "./send.ts";
 
 export interface ProbeResult extends InstanceProbe {
+	/**
+	 * - `works`: the response has a 2xx or 3xx status.
+	 * - `responds`: the application is alive, but the response, such as a 404, does not show whether it works.
+	 * - `fails`: the response has a 5xx status, or there is none.
+	 */
 	readonly State: "works" | "responds" | "fails";
 	readonly DurationMs: number;
 }
@@ -24,16 +29,19 @@ const linkFailures: Readonly<Record<number, string>> = {
 	902: "the connection was closed without a response",
 };
 
+/** Classifies the response to a probe. */
 export function responseOutcome({ displayPath, linkName }: ProbeRequest, response: ProbeResponse): Outcome {
 	const linkFailure = linkName === undefined ? undefined : linkFailures[response.status ?? 0];
 	if (linkFailure !== undefined) return { State: "fails", Text: `GET ${displayPath} fails: ${linkFailure}` };
 
 	const { isGrpc } = response;
+	// The mTLS link uses 425 for its own purpose, so it sends an application's 425 as 925.
 	const status = linkName !== undefined && response.status === 925 ? 425 : response.status;
 	if (status === undefined) return { State: "responds", Text: `GET ${displayPath} is refused with a stream reset` };
 
 	const described = { Status: status, Text: `GET ${displayPath} returns ${status}` };
-	// A 501 means that the server does not implement GET at all, which is plausible for a webhook receiver.
+	// A 501 is not a failure. It means that the server does not implement GET at all, which is plausible for a webhook
+	// receiver.
 	if (status >= 500 && status !== 501) return { State: "fails", ...described };
 	if (status >= 400) return { State: "responds", ...described };
 

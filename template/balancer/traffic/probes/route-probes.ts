@@ -35,7 +35,7 @@ export class RouteProbes {
 		}
 	}
 
-	of(id: string): InstanceProbes | undefined {
+	get(id: string): InstanceProbes | undefined {
 		return this.#instances.get(id)?.probes;
 	}
 
@@ -45,7 +45,7 @@ export class RouteProbes {
 
 	/** Schedules a probe. An instance whose probes are failing is skipped, because it is probed again anyway. */
 	suspect(id: string, suspicion: Suspicion): void {
-		const probes = this.of(id);
+		const probes = this.get(id);
 		if (probes?.failures === 0) probes.suspect(suspicion);
 	}
 

@@ -6,7 +6,7 @@ import { connect as connectTls } from "node:tls";
 import { errorCode } from "../../../../lib/errors.ts";
 import type { ProbeRequest } from "./request.ts";
 
-/** The same as HAProxy's buffer size. */
+/** The limit for the response headers, which is the same as HAProxy's buffer size. */
 const headerBytesMax = 98_304;
 
 /** The start of a response. Its body is never read. */
@@ -21,7 +21,9 @@ export type SendProbe = (request: ProbeRequest, signal: AbortSignal) => Promise<
 
 /** The paths of the mTLS link's certificates. */
 interface LinkPems {
+	/** This balancer's certificate and private key. */
 	readonly own: string;
+	/** The certificates that it trusts. */
 	readonly peers: string;
 }
 

@@ -9,8 +9,9 @@ import { probeRequest } from "./request.ts";
 export type CurrentRoute = (key: string) => Route | undefined;
 
 /**
- * Returns a target that looks up its instance before each probe, because Docker may give an old address to another
- * container.
+ * Returns a probe target that looks up its instance again before each probe. The address may have changed by then, and
+ * Docker may have given the old one to another container. `selectOptions` chooses between the route's options and the
+ * instance's own.
  */
 export function probeTarget(
 	{ key }: Route,

@@ -14,7 +14,8 @@ import { type RouteEvent, RouteWatch } from "../route-watch.ts";
 import type { Symptom } from "../symptom.ts";
 
 /**
- * A response that arrives after `ms`, which is infinite for a hanging instance. A stream stays open after its headers.
+ * The simulated application's response to one request. It arrives after `ms`, which is infinite for a hanging instance.
+ * A stream stays open after its headers.
  */
 export interface Reply {
 	readonly status: number;
@@ -23,9 +24,10 @@ export interface Reply {
 	readonly isGrpcFailure?: true;
 }
 
-/** `replica` counts from 0. */
+/** Simulates the application behind the route. `replica` counts from 0. */
 export type Application = (path: string, replica: number) => Reply;
 
+/** One row of HAProxy's counters, for a server or for the whole backend. */
 type Row = { -readonly [Name in keyof Counters]: Counters[Name] };
 
 const readingMs = 3_000;
@@ -39,7 +41,7 @@ export class SimulatedSite {
 	readonly clock = new FakeClock();
 	readonly events: RouteEvent[] = [];
 	failures = 0;
-	/** Each change of the verdict. */
+	/** Records each change of `verdict`, with its time. */
 	readonly verdicts: { readonly verdict: string; readonly atMs: number }[] = [];
 	probes = 0;
 	application: Application;
@@ -51,6 +53,7 @@ export class SimulatedSite {
 	readonly #cookies = new Map<string, string>();
 	#route: Route;
 	#turn = 0;
+	/** The time of the early reading that is scheduled, if any. */
 	#earlyMs = Infinity;
 
 	constructor(application: Application, replicas: number, options: RouteOptions = {}) {
@@ -95,12 +98,14 @@ export class SimulatedSite {
 		return () => timer.cancel();
 	}
 
+	/** Simulates a deployment, by giving all instances a new `CreateIndex`. */
 	replaceInstances(): void {
 		const { claims, options } = this.#route;
 		this.#route = routeWith(claims.length, options, (claims[0]?.instance.CreateIndex ?? 0) + 1);
 		this.#watch.follow(this.#served());
 	}
 
+	/** Simulates one request from a visitor. */
 	visit(client: string, path: string): void {
 		const backend = this.#row(undefined);
 		const loginStatus = this.login(client);
@@ -178,6 +183,7 @@ export class SimulatedSite {
 		return { route: this.#route, backend: buildBackend(this.#route, emptyContext, this.#watch?.ejected) };
 	}
 
+	/** Returns the counters of a server, or those of the backend if `server` is undefined. */
 	#row(server: string | undefined): Row {
 		const row = this.#rows.get(server) ?? { ...emptyRow, server };
 		this.#rows.set(server, row);
