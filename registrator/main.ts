@@ -9,7 +9,8 @@ for (const flag of ["--optimize-for-size", "--semi-space-growth-factor=1", ...sa
 /** How long to wait at exit for Docker calls that are still pending. */
 const exitWaitMsMax = 500;
 
-// The program that reads our log may exit (EPIPE), and the registry must still be kept up to date.
+// Ignore errors on stderr. The program that reads our log may exit (EPIPE), but the registry must still be kept up to
+// date.
 process.stderr.on("error", () => {});
 
 const shutdown = new AbortController();

@@ -23,7 +23,11 @@ test.each([
 	[["-ttl", "5", uri], "OPTION_INVALID", expect.stringContaining("both must be set")],
 	[["-ttl-refresh", "5", uri], "OPTION_INVALID", expect.stringContaining("both must be set")],
 	[["--ttl", "5", "--ttl-refresh", "5", uri], "OPTION_INVALID", expect.stringContaining("both must be set")],
-	[["-deregister", "never", uri], "OPTION_INVALID", '-deregister: "never" is neither always nor on-success'],
+	[
+		["-deregister", "never", uri],
+		"OPTION_INVALID",
+		'-deregister: invalid value "never"; expected always or on-success',
+	],
 	[["-retry-interval", "0", uri], "OPTION_INVALID", "-retry-interval: must be greater than 0 (got 0)"],
 	[["diff"], "USAGE", expect.stringContaining("the registry URI is missing")],
 	[

@@ -43,7 +43,7 @@ export const specs = {
 	docker: {
 		kind: "list",
 		usage:
-			"Docker host to use instead of DOCKER_HOST: ADDRESS, or NAME=ADDRESS to prefix its service IDs with NAME. May be repeated",
+			"Docker host to use instead of DOCKER_HOST: ADDRESS, or NAME=ADDRESS to prefix its service IDs with NAME. Can be repeated",
 		placeholder: "address",
 	},
 	source: {
@@ -54,14 +54,14 @@ export const specs = {
 	},
 	prefix: {
 		kind: "list",
-		usage: "Prefix to use instead of SERVICE: ACME reads ACME_NAME; com.acme.service reads labels with that prefix",
+		usage: "Prefix to use instead of SERVICE, such as ACME (for ACME_NAME), or a label prefix such as com.acme.service",
 		placeholder: "prefix",
 	},
 	only: {
 		kind: "list",
 		usage: "Register only containers that match image=GLOB, name=GLOB, label=KEY or label=KEY=GLOB",
 	},
-	exclude: { kind: "list", usage: "Skip containers that match one of these patterns" },
+	exclude: { kind: "list", usage: "Skip containers that match image=GLOB, name=GLOB, label=KEY or label=KEY=GLOB" },
 	tags: {
 		kind: "string",
 		usage: "Tags for all services: a comma-separated list, or a Go template applied to the output of docker inspect",
@@ -85,10 +85,14 @@ export const specs = {
 	"retry-attempts": {
 		kind: "int",
 		usage:
-			"Retries to reach the registry at startup; -1 means no limit (default: -1, or 0 with -once, diff or -compat)",
+			"How many times to retry reaching the registry at startup; -1 means no limit (default: -1, or 0 with -once, diff or -compat)",
 		placeholder: "number",
 	},
-	"retry-interval": { kind: "int", usage: "Milliseconds between these retries (default: 2000)", placeholder: "ms" },
+	"retry-interval": {
+		kind: "int",
+		usage: "Milliseconds between attempts to reach the registry at startup (default: 2000)",
+		placeholder: "ms",
+	},
 	drain: {
 		kind: "duration",
 		usage:
@@ -108,7 +112,11 @@ export const specs = {
 		placeholder: "address",
 	},
 	owner: { kind: "string", usage: "First part of each service ID (default: the host name)", placeholder: "name" },
-	"log-level": { kind: "string", usage: "trace, debug, info, warn or error (default: info)", placeholder: "level" },
+	"log-level": {
+		kind: "string",
+		usage: "Log level: trace, debug, info, warn or error (default: info)",
+		placeholder: "level",
+	},
 	"log-format": {
 		kind: "string",
 		usage: "Log format: text, json, or ecs for Elasticsearch and Loki (default: text)",
@@ -130,11 +138,13 @@ const drainMsDefault = 10_000;
 
 /** The validated command line, with all times in milliseconds unless a name says otherwise. */
 export interface Options {
+	/** Whether to behave exactly like the original registrator (gliderlabs/registrator), including its bugs. */
 	readonly compat: boolean;
 	readonly uri: string;
 	readonly ip: string;
 	readonly internal: boolean;
 	readonly explicit: boolean;
+	/** The container label that holds the service's address (`-useIpFromLabel`), or empty for none. */
 	readonly addressLabel: string;
 	/** The preferred network (`-network`), or empty for none. */
 	readonly network: string;
@@ -142,7 +152,9 @@ export interface Options {
 	/** The values of `-docker`; if empty, `DOCKER_HOST` or the usual socket is used. */
 	readonly dockerHosts: readonly string[];
 	readonly source: SourceOption;
+	/** The prefixes of the variables and labels that describe services (`-prefix`). */
 	readonly spelling: MetadataSpelling;
+	/** The other load balancers whose labels are translated into routes (`-labels`). */
 	readonly dialects: readonly LabelDialect[];
 	readonly traefik: TraefikSettings;
 	readonly only: readonly ContainerPattern[];
@@ -198,8 +210,8 @@ ${groupedFlagsHelp(specs, helpGroups)}
 }
 
 /**
- * Parses the command line. Errors: `FLAG_*` and `USAGE` (exit status 2 in the original registrator), and
- * `OPTION_INVALID` (exit status 1).
+ * Parses the command line. Throws `FLAG_*` or `USAGE` for a malformed command line (exit status 2, as in the original
+ * registrator), and `OPTION_INVALID` for an invalid value (exit status 1).
  *
  * As in the original registrator, `--version` works only if there are no other arguments, except for `-compat`.
  */
@@ -260,10 +272,10 @@ export function parseCommandLine(
 			addressLabel: values.useIpFromLabel ?? "",
 			network: values.network ?? "",
 			joinsNetworks,
-			dockerHosts: dockerHosts(values),
+			dockerHosts: validateDockerHosts(values),
 			source: parseSource(values.source ?? "docker"),
 			spelling: metadataSpelling(values.prefix ?? [], compat),
-			dialects: dialects(values.labels ?? "", compat),
+			dialects: parseLabelsOption(values.labels ?? "", compat),
 			traefik: parseTraefikSettings(environment),
 			only: (values.only ?? []).map((text) => parsePattern("only", text)),
 			exclude: (values.exclude ?? []).map((text) => parsePattern("exclude", text)),
@@ -284,7 +296,7 @@ export function parseCommandLine(
 			tokenFile: values["token-file"] ?? "",
 			http: statusAddress(values.http ?? ""),
 			owner: ownerName(values.owner ?? ""),
-			logLevel: logLevel(values["log-level"] ?? "info"),
+			logLevel: parseLogLevelOption(values["log-level"] ?? "info"),
 			logFormat: parseLogFormat(values["log-format"] ?? "text", "-log-format"),
 		}),
 	};
@@ -306,17 +318,18 @@ function checkTtl(ttlSeconds: number, refreshSeconds: number): void {
 	if (ttlSeconds === 0 && refreshSeconds === 0) return;
 	if (ttlSeconds > refreshSeconds && refreshSeconds > 0) return;
 	throw invalid(
-		`-ttl ${ttlSeconds} with -ttl-refresh ${refreshSeconds}: both must be set, and -ttl must be greater than -ttl-refresh`,
+		`invalid combination of -ttl ${ttlSeconds} and -ttl-refresh ${refreshSeconds}: both must be set, and -ttl must be greater than -ttl-refresh`,
 	);
 }
 
-function dockerHosts(values: {
+function validateDockerHosts(values: {
 	readonly docker?: readonly string[];
 	readonly source?: string;
 	readonly ip?: string;
 }): readonly string[] {
 	const { docker = [], source = "docker", ip = "" } = values;
-	if (docker.length > 0 && source !== "docker") throw invalid(`-docker with -source ${source}: use only one of them`);
+	if (docker.length > 0 && source !== "docker")
+		throw invalid(`-docker cannot be used with -source ${source}; use only one of them`);
 	if (docker.length > 1 && ip !== "") {
 		throw invalid(
 			`-ip ${ip} cannot be used with ${docker.length} -docker options, because each Docker host has its own address; remove -ip`,
@@ -325,7 +338,7 @@ function dockerHosts(values: {
 	return docker;
 }
 
-function dialects(text: string, compat: boolean): readonly LabelDialect[] {
+function parseLabelsOption(text: string, compat: boolean): readonly LabelDialect[] {
 	if (compat && text !== "")
 		throw invalid(
 			"-labels cannot be used with -compat, because the original registrator has no routes; remove -compat",
@@ -335,7 +348,7 @@ function dialects(text: string, compat: boolean): readonly LabelDialect[] {
 
 function deregistrationPolicy(text: string): DeregistrationPolicy {
 	if (text === "always" || text === "on-success") return text;
-	throw invalid(`-deregister: "${text}" is neither always nor on-success`);
+	throw invalid(`-deregister: invalid value "${text}"; expected always or on-success`);
 }
 
 function ownerName(text: string): string {
@@ -348,9 +361,10 @@ function statusAddress(text: string): string {
 	return text;
 }
 
-function logLevel(text: string): LogLevel {
+function parseLogLevelOption(text: string): LogLevel {
 	const level = parseLogLevel(text);
-	if (level === undefined) throw invalid(`-log-level: "${text}" is not one of ${logLevels.join(", ")}`);
+	if (level === undefined)
+		throw invalid(`-log-level: invalid value "${text}"; expected one of ${logLevels.join(", ")}`);
 	return level;
 }
 

@@ -32,15 +32,17 @@ type Environment = Readonly<Record<string, string | undefined>>;
 const reconcileMs = 10_000;
 
 /**
- * The exit status of `printDifferences` when there are differences. It is distinct from those of a failure (1) and a
- * usage error (2).
+ * The exit status of `disco-registrator diff` when there are differences. It is distinct from those of a failure (1)
+ * and a usage error (2).
  */
 const differencesExitStatus = 3;
 
 /**
  * Runs the program and resolves with its exit status: 0 after a signal, 1 after a fatal error, and 2 for a usage error.
- * `-once` also exits with 1 if something could not be corrected, and `printDifferences` exits with 3 if there are
+ * `-once` also exits with 1 if a registry entry could not be corrected, and `diff` exits with 3 if there are
  * differences.
+ *
+ * `embedding` is set if the registrator runs inside another program, such as disco-edge.
  */
 export async function main(
 	args: readonly string[],
@@ -85,6 +87,7 @@ async function start(
 	});
 	for (const warning of unusedOptions(options)) logger.warn(warning);
 
+	// For each site (a source of containers, such as a Docker host), a function that summarizes its sync loop.
 	const overviews = new Map<unknown, () => Overview>();
 	const isLongRunning = kind === "run" && !options.once && !options.dry && !options.compat;
 	const times = new ContainerTimes(nodeClock);
@@ -93,6 +96,7 @@ async function start(
 	// Every registration and failure is logged, so a log line signals that the state may have changed.
 	logger.tap?.({ level: "info", json: false }, () => activity.notify());
 
+	// A long-running registrator announces itself and its state to the agent with this description.
 	const tool = {
 		activity,
 		name: "disco-registrator",
@@ -102,6 +106,7 @@ async function start(
 	const opened = openBackend(options.uri, environment, { ...options, ...(isLongRunning ? { tool } : {}) });
 	const backend = options.dry ? createDryRunBackend(opened) : opened;
 
+	// `selfRestart` exits with an error, so that Docker restarts this container with a new Docker socket mounted.
 	const exit = new AbortController();
 	const selfRestart: SelfRestart = embedding?.selfRestart ?? ((reason) => exit.abort(reason));
 	const sites = (await openSites(options, environment, logger)).map((site) => {
@@ -139,6 +144,8 @@ async function start(
 
 	try {
 		const tags = await loadForcedTags(options.tags);
+		// A container mark in a service's Meta makes a restarted agent wait until this registrator confirms the service.
+		// That requires a registrator that keeps running and notices the agent's restart.
 		const marksContainers = isLongRunning && options.source.kind === "docker" && backend.watch !== undefined;
 		const createSiteSource = (site: Site) => {
 			const plain = createServiceSource(tags, {
@@ -162,6 +169,7 @@ async function start(
 				servicesOf: site.recording(createSiteSource(site)),
 				deregistration: options.deregistration,
 				resyncMs: options.resyncMs,
+				// Consul's entries do not expire, so they need no refresh.
 				refreshMs: /^consul/i.test(options.uri) ? 0 : options.ttlRefreshMs,
 				reconcileMs: options.compat ? 0 : reconcileMs,
 				// The original registrator supports `-cleanup` only with Consul, the only registry that it can list.
@@ -193,14 +201,15 @@ async function runAll(syncs: readonly SyncOptions[], signal: AbortSignal): Promi
 	const stop = new AbortController();
 	const combinedSignal = AbortSignal.any([signal, stop.signal]);
 	const runs = syncs.map((sync) => runSync(sync, combinedSignal).finally(() => stop.abort()));
+	// Wait until every loop has stopped, and only then throw the first error, if any.
 	await Promise.allSettled(runs);
 	await Promise.all(runs);
 }
 
 /** Runs the sync loop with `-join-networks`, which connects this container to the networks of other containers. */
 async function runWithJoinedNetworks(sync: SyncOptions, signal: AbortSignal): Promise<void> {
-	// Contact the registry while waiting for Docker. Once the agent has responded, it receives announcements, which
-	// report that Docker is missing.
+	// Contact the registry while still waiting for Docker. The registrator announces its state only to an agent that has
+	// responded before, so without this, the agent would not learn that Docker is unreachable.
 	sync.embedding?.registryReady
 		.then(() => reachRegistry(sync, signal))
 		.catch((error: unknown) => sync.logger.warn(errorMessage(error)));
@@ -227,6 +236,7 @@ async function printDifferences(syncs: readonly SyncOptions[], signal: AbortSign
 	const lines = results.flatMap((each) => each.lines);
 	process.stdout.write(lines.map((line) => `${line}\n`).join(""));
 
+	// The list is incomplete if Docker did not return enough information about a container.
 	if (results.some(({ undecided }) => undecided > 0)) return 1;
 	return lines.length === 0 ? 0 : differencesExitStatus;
 }

@@ -12,7 +12,9 @@ import type { SourceOption } from "./sources/source-option.ts";
 /** A source of containers: a Docker host, or a substitute such as files or systemd units. */
 export interface Site {
 	readonly docker: Docker;
-	/** Set only if the source is the only Docker host and is reached through a Unix socket. */
+	/**
+	 * The path of Docker's Unix socket. Set only for the default Docker host, that is, without `-docker` or `-source`.
+	 */
 	readonly socketPath?: string | undefined;
 	/** The first part of the IDs of its services. */
 	readonly owner: string;
@@ -36,7 +38,8 @@ export async function openSites(
 ): Promise<readonly Site[]> {
 	const sites = await connectSites(options, environment, logger);
 
-	// The other sources describe programs that run next to the registrator, so its own address is the right one.
+	// Warn only about containers, whose host's address may have been guessed wrongly. The other sources describe programs
+	// that run next to the registrator, so the registrator's own address is right for them.
 	const hasContainers = options.source.kind === "docker" || options.source.kind === "compose";
 	if (!hasContainers || options.compat || options.ip !== "") return sites;
 	return sites.map((site) => ({ ...site, hostAddressWarning: findHostAddressWarning(site.hostAddress) }));

@@ -35,7 +35,10 @@ export function startsPlain({ text, at, isInFlow }: Cursor): boolean {
 	}
 }
 
-/** Reads a plain scalar. It continues on lines that are indented more than `indent`, or on any line inside brackets. */
+/**
+ * Reads a plain scalar. It continues on lines that are indented more than `indent`, or on any line inside brackets.
+ * Lines are joined as YAML prescribes: a single line break becomes a space, and each empty line becomes a line break.
+ */
 export function readPlain(cursor: Cursor, indent: number): string {
 	let parts: TextParts | undefined;
 	for (;;) {
@@ -47,13 +50,17 @@ export function readPlain(cursor: Cursor, indent: number): string {
 	}
 }
 
-/** Reads the part of a plain scalar that is on the current line, without trailing blanks. */
+/**
+ * Reads the part of a plain scalar that is on the current line, without trailing blanks. The scalar ends at the end of
+ * the line, at the colon after a key, at a comment or, inside brackets, at a comma or bracket.
+ */
 export function readLine(cursor: Cursor): string {
 	const { text, at: start, isInFlow } = cursor;
 	let end = start;
 
 	for (let at = start; ; at++) {
 		const code = text.charCodeAt(at);
+		// The branches are grouped by character code, so that letters, the most common case, need only one comparison.
 		if (code > char.colon) {
 			if (isInFlow && isFlowIndicator(code)) break;
 		} else if (code <= char.space) {
@@ -85,7 +92,10 @@ function skipToContinuation(cursor: Cursor, indent: number): number {
 		while (cursor.code === char.space) cursor.at++;
 		const { column } = cursor;
 		cursor.skipBlanks();
-		if (column <= indent && cursor.column > column && !isSeparator(cursor.code) && cursor.code !== char.hash)
+		// `column` counts only spaces. If the text starts later than that, a tab comes before it.
+		const hasTooFewSpaces = column <= indent;
+		const hasTabBeforeText = cursor.column > column && !isSeparator(cursor.code) && cursor.code !== char.hash;
+		if (hasTooFewSpaces && hasTabBeforeText)
 			cursor.fail(cursor.lineStart + column, "found a tab where the line must be indented by spaces");
 	}
 
@@ -109,7 +119,7 @@ export function endsKey({ text, at, isInFlow }: Cursor): boolean {
 	return text.charCodeAt(at) === char.colon && isKeyEndBefore(text.charCodeAt(at + 1), isInFlow);
 }
 
-/** Returns whether a colon ends a key if this character follows it. */
+/** Returns whether a colon that is followed by the character `next` ends a key, as in `a: b` but not in `a:b`. */
 function isKeyEndBefore(next: number, isInFlow: boolean): boolean {
 	return isSeparator(next) || (isInFlow && isFlowIndicator(next));
 }

@@ -12,8 +12,9 @@ export function startsProperties({ code }: Cursor): boolean {
 }
 
 /**
- * Reads the properties before a value on the current line, and the blanks after them. `handles` come from `%TAG`
- * directives.
+ * Reads the anchor and the tag (YAML's "node properties") that precede a value on the current line, and the blanks
+ * after them. `handles` maps the tag abbreviations that `%TAG` directives have defined, such as `!e!`, to their
+ * prefixes.
  */
 export function readProperties(cursor: Cursor, handles: ReadonlyMap<string, string>): Properties {
 	let anchor: string | undefined;
@@ -43,9 +44,13 @@ export function readName(cursor: Cursor): string {
 	return name === "" ? cursor.fail(start, `expected a name after ${text.charAt(start)}`) : name;
 }
 
+/**
+ * Reads a tag, which is either written in full (`!<tag:example.com,2000:app>`) or consists of a handle and a suffix
+ * (`!local`, `!!int`, `!e!app`). The handle is replaced by the prefix that it stands for.
+ */
 function readTag(cursor: Cursor, handles: ReadonlyMap<string, string>): string {
 	const { text, at: start } = cursor;
-	const isVerbatim = text.charCodeAt(start + 1) === 60; // `!<tag:...>`
+	const isVerbatim = text.charCodeAt(start + 1) === 60; // 60 is `<`, as in `!<tag:...>`.
 	while (!isSeparator(cursor.code) && (isVerbatim || !isFlowIndicator(cursor.code))) cursor.at++;
 	const written = text.slice(start, cursor.at);
 
@@ -54,9 +59,13 @@ function readTag(cursor: Cursor, handles: ReadonlyMap<string, string>): string {
 		return shortTag(written.slice(2, -1));
 	}
 
+	// The handle ends with the second `!`. Without one, the handle is just `!`.
 	const handleEnd = written.indexOf("!", 1) + 1;
 	const handle = written.slice(0, handleEnd || 1);
-	const prefix = handles.get(handle) ?? (handle === "!!" ? builtInTagPrefix : handle === "!" ? "!" : undefined);
+	const localPrefix = handle === "!" ? "!" : undefined;
+	const defaultPrefix = handle === "!!" ? builtInTagPrefix : localPrefix;
+
+	const prefix = handles.get(handle) ?? defaultPrefix;
 	if (prefix === undefined) return cursor.fail(start, `unknown tag handle ${handle}; define it with %TAG`);
 	return shortTag(written === "!" ? "!" : prefix + written.slice(handle.length));
 }
@@ -73,6 +82,7 @@ export function readDirectives(cursor: Cursor): ReadonlyMap<string, string> | un
 	let handles: Map<string, string> | undefined;
 	while (cursor.code === char.percent && cursor.column === 0) {
 		const start = cursor.at;
+		// Move to the end of the line, which is the first separator that is not a blank.
 		while (!isSeparator(cursor.code) || isBlank(cursor.code)) cursor.at++;
 		const [name, handle = "", prefix = ""] = cursor.text.slice(start, cursor.at).split(/[ \t]+/, 3);
 		handles ??= new Map();

@@ -40,11 +40,14 @@ export function readQuoted(cursor: Cursor): string {
 		const code = skipLiteralText(cursor, quote);
 		const { at } = cursor;
 		if (code === char.end) cursor.fail(start, "unterminated quoted string");
-		if (code === quote && (isDouble || text.charCodeAt(at + 1) !== quote)) {
+		// Inside single quotes, two quotes in a row stand for one literal quote.
+		const isClosingQuote = code === quote && (isDouble || text.charCodeAt(at + 1) !== quote);
+		if (isClosingQuote) {
 			cursor.at++;
 			return parts?.endWith(text.slice(from, at)) ?? text.slice(from, at);
 		}
 
+		// The character is a doubled single quote, a backslash or a line break.
 		parts ??= new TextParts();
 		if (code === quote) {
 			parts.add(text.slice(from, at + 1));
@@ -54,7 +57,10 @@ export function readQuoted(cursor: Cursor): string {
 	}
 }
 
-/** Moves to the next character that is significant inside these quotes, and returns it. */
+/**
+ * Moves to the next character that needs handling (the quote, an escaping backslash, a line break or the end of the
+ * text), and returns its code.
+ */
 function skipLiteralText(cursor: Cursor, quote: number): number {
 	const { text } = cursor;
 	for (let { at } = cursor; ; at++) {
@@ -90,6 +96,10 @@ function skipEmptyLines(cursor: Cursor, start: number): number {
 	return lineEnds - 1;
 }
 
+/**
+ * Reads the escape sequence at the cursor and returns the text that it stands for. `start` is the position of the
+ * opening quote, for error messages.
+ */
 function readEscape(cursor: Cursor, start: number): string {
 	const { text, at } = cursor;
 	const letter = text.charAt(at + 1);
@@ -99,12 +109,14 @@ function readEscape(cursor: Cursor, start: number): string {
 	if (digits !== undefined) {
 		const number = text.slice(at + 2, at + 2 + digits);
 		const value = /^[0-9a-f]+$/i.test(number) && number.length === digits ? Number.parseInt(number, 16) : Number.NaN;
+		// The comparison is negated so that it also rejects NaN.
 		if (!(value <= 0x10ffff))
 			cursor.fail(at, `\\${letter} must be followed by a valid code point of ${digits} hex digits`);
 		cursor.at += digits;
 		return String.fromCodePoint(value);
 	}
 
+	// A backslash at the end of a line joins it to the next line without a space.
 	if (isLineEnd(text.charCodeAt(at + 1))) {
 		cursor.at = at + 1;
 		return "\n".repeat(skipEmptyLines(cursor, start));

@@ -20,7 +20,10 @@ export function readYamlDocuments(text: string, options: YamlOptions = {}): Yaml
 	return readDocuments(text, options, Number.POSITIVE_INFINITY);
 }
 
-/** Matches a run of allowed characters. The run's length is limited, because V8 uses stack space for each character. */
+/**
+ * Matches a run of the characters that YAML allows. A match is limited in length because V8's regular expression engine
+ * uses stack space for each character, so a long text is checked in several steps.
+ */
 const allowed = /[\t\n\r -~\u0085\u00a0-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]{1,32768}/uy;
 
 function readDocuments(text: string, options: YamlOptions, countMax: number): YamlValue[] {

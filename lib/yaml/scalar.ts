@@ -1,4 +1,7 @@
-/** Selects which plain scalars are parsed as non-string types. `v2` also recognizes the boolean words of YAML 1.1. */
+/**
+ * The version of Go's yaml library whose rules decide the type of a plain (unquoted) scalar. `v2` also treats the YAML
+ * 1.1 words `yes`, `no`, `on` and `off` as booleans, whereas `v3` treats them as strings.
+ */
 export type YamlRules = "v2" | "v3";
 
 /** A value that is not a collection. Integers are `bigint`, floats `number`. */
@@ -8,19 +11,22 @@ const nulls = new Set(["", "~", "null", "Null", "NULL"]);
 const trueWords = new Set(["true", "True", "TRUE"]);
 const falseWords = new Set(["false", "False", "FALSE"]);
 /** Words that are booleans only in YAML 1.1. */
-const yes = /^(?:y|Y|yes|Yes|YES|on|On|ON)$/;
-const no = /^(?:n|N|no|No|NO|off|Off|OFF)$/;
+const yaml11TruePattern = /^(?:y|Y|yes|Yes|YES|on|On|ON)$/;
+const yaml11FalsePattern = /^(?:n|N|no|No|NO|off|Off|OFF)$/;
 
 const integer = /^([+-]?)(0[xX][0-9a-fA-F]+|0[bB][01]+|0[oO]?[0-7]+|0|[1-9][0-9]*)$/;
 const float = /^[-+]?(?:\.[0-9]+|[0-9]+(?:\.[0-9]*)?)(?:[eE][-+]?[0-9]+)?$/;
 const integerMax = 2n ** 64n - 1n;
 const signedMax = 2n ** 63n;
 
-/** For each ASCII character, whether a scalar that begins with it can be anything other than a string. */
+/**
+ * A lookup table by ASCII code. An entry is 1 if a scalar that begins with that character might be a number, boolean or
+ * null. All other scalars are strings, and need no parsing.
+ */
 const canBeTyped = Uint8Array.from({ length: 128 }, (_, code) =>
 	Number(/[-+.~\dfnoty]/i.test(String.fromCharCode(code))),
 );
-/** The longest keyword is `false`. */
+/** The length of `false`, the longest word for a boolean or null. */
 const wordLengthMax = 5;
 
 /**
@@ -33,8 +39,8 @@ export function plainScalar(text: string, rules: YamlRules): YamlScalar {
 		if (nulls.has(text)) return null;
 		if (trueWords.has(text)) return true;
 		if (falseWords.has(text)) return false;
-		if (rules === "v2" && yes.test(text)) return true;
-		if (rules === "v2" && no.test(text)) return false;
+		if (rules === "v2" && yaml11TruePattern.test(text)) return true;
+		if (rules === "v2" && yaml11FalsePattern.test(text)) return false;
 	}
 
 	return parseNumber(text) ?? text;
@@ -43,8 +49,8 @@ export function plainScalar(text: string, rules: YamlRules): YamlScalar {
 /** Matches short decimal integers, which are the most common numbers. */
 const shortInteger = /^(?:0|[1-9]\d{0,14})$/;
 /**
- * An integer with more significant digits than this does not fit in 64 bits. Checking this first avoids converting a
- * long one, which takes superlinear time.
+ * An integer with more significant digits than this does not fit in 64 bits, even in binary notation. The length is
+ * checked before the conversion to `bigint`, whose cost grows faster than the number of digits.
  */
 const digitsMax = 64;
 
@@ -69,7 +75,9 @@ function parseInteger(text: string): bigint | undefined {
 	const [, sign = "", digits = ""] = integer.exec(text) ?? [];
 	if (digits === "" || digits.replace(/^0[xXbBoO]?0*/, "").length > digitsMax) return undefined;
 
+	// A leading zero means octal in YAML, but `BigInt` needs the prefix `0o`.
 	const value = BigInt(/^0[0-7]/.test(digits) ? `0o${digits}` : digits);
+	// As in Go, a number with a sign must fit in an int64, and one without a sign in a uint64.
 	if (sign === "-") return value <= signedMax ? -value : undefined;
 	return value <= (sign === "+" ? signedMax - 1n : integerMax) ? value : undefined;
 }

@@ -32,13 +32,17 @@ export interface Properties {
 /** Maximum nesting of lists and maps. Deeper documents are rejected, so that they cannot overflow the stack. */
 const yamlDepthMax = 1_000;
 
-/** Aliases may repeat at most this many values, and at most `aliasRatioMax` times the number of values in the text. */
+/**
+ * Limits how much aliases can expand a document, to guard against "billion laughs" attacks. In total, aliases may
+ * repeat at most `aliasedValuesMax` values, and at most `aliasRatioMax` times the number of values that are written out
+ * in the text.
+ */
 const aliasedMax = 400_000;
 const aliasRatioMax = 99;
 /** Up to this number of repeated values, the ratio is not checked. */
 const aliasedFree = 1000;
 
-/** A value and the number of values that it consists of. */
+/** A value and its size, which is 1 plus the number of all values nested in it. */
 interface Counted {
 	readonly value: YamlValue;
 	readonly size: number;
@@ -55,8 +59,10 @@ export class Values {
 	 * can contain many documents.
 	 */
 	#anchored: Map<string, Counted | undefined> | undefined;
-	#size = 0;
-	#aliased = 0;
+	/** The number of values so far, including those that aliases repeat. */
+	#valueCount = 0;
+	/** The number of values that aliases have repeated so far. */
+	#aliasedCount = 0;
 
 	constructor({ rules = "v3", scalars = "typed" }: ValueOptions, cursor: Cursor) {
 		this.rules = rules;
@@ -64,28 +70,33 @@ export class Values {
 		this.#fail = cursor.fail;
 	}
 
-	/** Returns the value of a scalar. `isPlain` means that it was written without quotes. */
+	/**
+	 * Returns the value of a scalar. `isPlain` means that it was written without quotes. In all methods, `at` is the
+	 * position in the text at which to report errors.
+	 */
 	scalar(text: string, isPlain: boolean, properties: Properties | undefined, at: number): YamlScalar {
-		this.#size++;
+		this.#valueCount++;
 		if (properties === undefined) return isPlain ? this.#plain(text) : text;
 		const value = this.#tagged(text, isPlain, properties.tag, at);
 		if (properties.anchor !== undefined) this.#anchor(properties.anchor, { value, size: 1 });
 		return value;
 	}
 
-	/** Begins a list or map. Pass the result to `close`. */
+	/** Begins a list or map. Returns the number of values before it, which must be passed to `close`. */
 	open(properties: Properties | undefined, at: number): number {
 		if (++this.#depth > yamlDepthMax) this.#fail(at, `nested deeper than ${yamlDepthMax} levels`);
 		if (properties?.anchor !== undefined) this.#anchor(properties.anchor, undefined);
-		return this.#size++;
+		return this.#valueCount++;
 	}
 
+	/** Ends a list or map, and records it under its anchor if it has one. */
 	close<Value extends YamlValue>(value: Value, properties: Properties | undefined, opened: number): Value {
 		this.#depth--;
-		if (properties?.anchor !== undefined) this.#anchor(properties.anchor, { value, size: this.#size - opened });
+		if (properties?.anchor !== undefined) this.#anchor(properties.anchor, { value, size: this.#valueCount - opened });
 		return value;
 	}
 
+	/** Returns the value that the alias `*name` refers to. */
 	alias(name: string, at: number): YamlValue {
 		const found = this.#anchored?.get(name);
 		if (found === undefined) {
@@ -97,10 +108,12 @@ export class Values {
 			);
 		}
 
-		this.#size += found.size;
-		this.#aliased += found.size;
-		const limit = Math.max(aliasedFree, Math.min(aliasedMax, aliasRatioMax * (this.#size - this.#aliased)));
-		if (this.#aliased > limit) this.#fail(at, "document contains excessive aliasing");
+		this.#valueCount += found.size;
+		this.#aliasedCount += found.size;
+
+		const writtenCount = this.#valueCount - this.#aliasedCount;
+		const limit = Math.max(aliasedFree, Math.min(aliasedMax, aliasRatioMax * writtenCount));
+		if (this.#aliasedCount > limit) this.#fail(at, "document contains excessive aliasing");
 		return found.value;
 	}
 

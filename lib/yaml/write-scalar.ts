@@ -34,7 +34,8 @@ function needsEscapes(text: string): boolean {
 }
 
 /**
- * Times, dates and numbers in YAML 1.1. Go's yaml reads them as strings, but other libraries, such as Python's, do not.
+ * Matches strings that have a special meaning in YAML 1.1: the merge and value keys (`<<`, `=`), dates, times and some
+ * forms of numbers. Go's yaml reads them as strings, but other libraries, such as Python's, do not.
  */
 const nonStringPatterns = [
 	/^(?:<<|=)$/,
@@ -49,15 +50,23 @@ function looksLikeNonString(text: string): boolean {
 	return plainScalar(text, "v2") !== text || nonStringPatterns.some((kind) => kind.test(text));
 }
 
+/** Returns whether YAML's syntax allows the text to be written without quotes. */
 function isPlain(text: string): boolean {
 	if (/^ | $|^---|^\.\.\./.test(text)) return false;
 	if (/^[#,[\]{}&*!|>'"%@`]|^[-?:](?: |$)/.test(text)) return false;
 	return !/:(?: |$)| #/.test(text);
 }
 
+/** Formats a multi-line text as a literal block scalar, which begins with `|`. */
 function formatLiteralBlock(text: string, indent: number): string {
+	// Readers infer the indentation from the first line, so it must be stated if the text begins with whitespace.
 	const hint = /^[ \n]/.test(text) ? "2" : "";
-	const chomp = !text.endsWith("\n") ? "-" : /(?:^|\n)\n$/.test(text) ? "+" : "";
+
+	// The chomping indicator says which final line breaks belong to the text: none (`-`), all (`+`) or one (default).
+	const endsWithEmptyLine = /(?:^|\n)\n$/.test(text);
+	const keepIndicator = endsWithEmptyLine ? "+" : "";
+	const chomp = text.endsWith("\n") ? keepIndicator : "-";
+
 	const lines = text.replace(/\n$/, "").split("\n");
 	return `|${hint}${chomp}\n${lines.map((line) => (line === "" ? "" : " ".repeat(indent) + line)).join("\n")}\n`;
 }
@@ -104,10 +113,13 @@ function foldLines(
 
 	let lines = "";
 	let column = start;
-	for (const [position, rune] of runes.entries()) {
-		const isBreak =
-			rune === " " && column > widthMax && position > first && position < last && runes[position - 1] !== " ";
-		const isDoubleSpace = runes[position + 1] === " ";
+	for (const [index, rune] of runes.entries()) {
+		const isInterior = index > first && index < last;
+		const isBreak = rune === " " && column > widthMax && isInterior && runes[index - 1] !== " ";
+
+		// Readers drop spaces at the start of a line, so a second space survives a break only if it is escaped, which
+		// requires double quotes.
+		const isDoubleSpace = runes[index + 1] === " ";
 		if (isBreak && (style === "double" || !isDoubleSpace)) {
 			lines += `\n${" ".repeat(indent)}${isDoubleSpace ? "\\" : ""}`;
 			column = indent + (isDoubleSpace ? 1 : 0);

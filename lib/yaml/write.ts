@@ -19,11 +19,12 @@ export interface YamlOutputMap extends ReadonlyMap<YamlOutput, YamlOutput> {}
  */
 export function writeYaml(value: YamlOutput): string {
 	const output = new Output();
+	// The top-level node has no parent. A negative parent indentation makes its entries start at column 0.
 	new Writer(output).node(value, -indentStep, "inline");
 	return output.text.endsWith("\n") ? output.text : `${output.text}\n`;
 }
 
-/** Longer keys, and keys with line breaks, are written as `? key`. */
+/** Keys that are longer than this, or contain line breaks, must use the explicit form `? key`. */
 const simpleKeyBytesMax = 128;
 const indentStep = 2;
 
@@ -43,17 +44,17 @@ class Writer {
 		else if (value instanceof Map) this.#map(value, indent, place);
 		else {
 			if (place === "value") this.#output.put(" ");
-			this.#scalar(value as YamlOutput, indent, false);
+			this.#scalar(value as YamlOutput, indent, { isKey: false });
 		}
 	}
 
 	#list(items: readonly YamlOutput[], indent: number, place: Place): void {
 		if (items.length === 0) this.#output.put(place === "value" ? " []" : "[]");
 
-		// A list below a key is not indented.
+		// Like Go's yaml, write the items of a list at the same indentation as the key that the list belongs to.
 		const ownIndent = place === "value" ? indent : indent + indentStep;
-		for (const [position, item] of items.entries()) {
-			if (place === "value" || position > 0) this.#output.line(ownIndent);
+		for (const [index, item] of items.entries()) {
+			if (place === "value" || index > 0) this.#output.line(ownIndent);
 			this.#output.put("- ");
 			this.node(item, ownIndent, "inline");
 		}
@@ -69,12 +70,12 @@ class Writer {
 			isFirst = false;
 
 			if (isSimpleKey(key)) {
-				this.#scalar(key, ownIndent, true);
+				this.#scalar(key, ownIndent, { isKey: true });
 				this.#output.put(":");
 				this.node(value, ownIndent, "value");
 			} else {
 				this.#output.put("? ");
-				this.#scalar(key, ownIndent, false);
+				this.#scalar(key, ownIndent, { isKey: false });
 				this.#output.line(ownIndent);
 				this.#output.put(": ");
 				this.node(value, ownIndent, "inline");
@@ -82,7 +83,7 @@ class Writer {
 		}
 	}
 
-	#scalar(value: YamlOutput, indent: number, isKey: boolean): void {
+	#scalar(value: YamlOutput, indent: number, { isKey }: { readonly isKey: boolean }): void {
 		const place: ScalarPlace = { indent: Math.max(indent, 0) + indentStep, column: this.#output.column, isKey };
 		if (typeof value === "string") this.#output.put(scalarLines(value, place));
 		else if (value instanceof Uint8Array) this.#binary(value, place);

@@ -1,13 +1,16 @@
 import type { WantedService } from "../mapping/registration.ts";
 import type { ConditionChange, RegistryEntry } from "../reconcile/types.ts";
 
-/** The part of a registry that stores whether clients should use a registered service. */
+/**
+ * The part of a registry that stores a service's condition, which says whether clients should use it: its health
+ * status, and whether it is draining.
+ */
 export interface ConditionBackend {
 	/** Writes a condition. Also succeeds if the registry already has it. */
 	write(entry: RegistryEntry, change: ConditionChange): Promise<void>;
 	/**
-	 * Returns the keys of the entries that are in maintenance because they are draining. Entries that are in maintenance
-	 * for another reason are left alone.
+	 * Returns the keys of the entries that the registrator put into maintenance because they are draining. Entries that
+	 * are in maintenance for another reason are not included, so that the registrator never ends their maintenance.
 	 */
 	draining(): Promise<ReadonlySet<string>>;
 }
@@ -29,8 +32,9 @@ export interface Backend {
 	/** Returns all entries, including those of other programs. */
 	list(): Promise<readonly RegistryEntry[]>;
 	/**
-	 * Blocks until the entry with this ID changes, or for a few minutes at most, and fails as soon as the registry stops.
-	 * Absent if entries do not need to be confirmed after the registry restarts.
+	 * Blocks until the entry with this ID changes, or for a few minutes at most. It fails as soon as the registry stops,
+	 * which is how the registrator notices a restart. Absent for registries whose entries need not be registered again
+	 * after a restart.
 	 */
 	watch?(id: string, signal: AbortSignal): Promise<void>;
 	/** Absent if the registry supports neither maintenance nor checks. */

@@ -8,20 +8,25 @@ import { withOneRetry } from "./retry-once.ts";
 
 /** The prefix of the maintenance reason that marks a service as draining. */
 const drainingReasonPrefix = "draining until ";
-/** How long the registrator can be down before the health check expires. Status changes are written immediately. */
+/**
+ * The TTL of the check that mirrors a container's health, and therefore how long the registrator can be down before
+ * that check fails. A long TTL does not delay status changes, because they are written immediately.
+ */
 const healthTtl = "10m";
+/** How long one blocking query in `watch` waits for a change. */
 const watchMs = 300_000;
 
 /**
  * Creates a backend that registers services with an agent. Entries are identified by their service IDs.
  *
- * For a long-running registrator (`isLasting`), an entry's fingerprint also covers its container mark and the checks
- * that a new registration would change.
+ * An entry's fingerprint is compared with that of the desired service to decide whether to register the service again.
+ * With `isLongRunning`, the fingerprint also covers the container mark (the Meta key that ties a service to its
+ * container) and the `EntryState`, which is derived from the service's checks.
  */
-export function createConsulBackend(client: Client, { isLasting } = { isLasting: false }): Backend {
-	/** The IDs of our checks that the agent may have, by service ID. */
+export function createConsulBackend(client: Client, { isLongRunning } = { isLongRunning: false }): Backend {
+	/** The IDs of the checks that we may have registered, by service ID, so that obsolete ones can be removed. */
 	const ownChecks = new Map<string, readonly string[]>();
-	const toEntry = (fields: EntryFields, state: EntryState) => createEntry(fields, isLasting ? state : undefined);
+	const toEntry = (fields: EntryFields, state: EntryState) => createEntry(fields, isLongRunning ? state : undefined);
 
 	return {
 		name: `the agent at ${client.address}`,
@@ -30,8 +35,9 @@ export function createConsulBackend(client: Client, { isLasting } = { isLasting:
 		},
 		register: (service) =>
 			withOneRetry(async () => {
-				const wanted = expectedCheckIds(service).filter((id) => isLasting || id.startsWith(healthCheckPrefix));
+				const wanted = expectedCheckIds(service).filter((id) => isLongRunning || id.startsWith(healthCheckPrefix));
 				const obsolete = (ownChecks.get(service.id) ?? []).filter((id) => !wanted.includes(id));
+				// Remember both sets until the obsolete checks are gone, so that a retry after a failure still removes them.
 				ownChecks.set(service.id, [...wanted, ...obsolete]);
 				await client.agent.registerService(registrationBody(service));
 
@@ -48,11 +54,12 @@ export function createConsulBackend(client: Client, { isLasting } = { isLasting:
 			const filter = `CheckID matches "^(service:|${healthCheckPrefix}|${unconfirmedPrefix})"`;
 			const [services, checks] = await Promise.all([
 				client.agent.services(),
-				isLasting ? client.agent.checks({ filter }) : {},
+				isLongRunning ? client.agent.checks({ filter }) : {},
 			]);
 
 			return Object.values(services).map((service) => {
 				const hasHealth = Object.hasOwn(checks, healthCheckId(service.ID));
+				// Adopt the checks that a previous run registered, so that `register` can remove them when they are obsolete.
 				const possible = [`service:${service.ID}`, `service:${service.ID}:1`, healthCheckId(service.ID)];
 				const known = ownChecks.get(service.ID) ?? [];
 				const present = possible.filter((id) => Object.hasOwn(checks, id) || known.includes(id));
@@ -63,18 +70,20 @@ export function createConsulBackend(client: Client, { isLasting } = { isLasting:
 			});
 		},
 		async watch(id, signal) {
+			// The first request fetches the service's current hash, and the second blocks until the hash changes.
 			const path = `/v1/agent/service/${encodeURIComponent(id)}`;
 			const hash = String((await client.call({ path, signal })).headers["x-consul-contenthash"]);
 			await client.call({ path, query: { hash, wait: `${watchMs}ms` }, signal, timeoutMs: 2 * watchMs });
 		},
 		conditions: {
-			write: (toEntry, { drain, health }) =>
+			write: (entry, { drain, health }) =>
 				withOneRetry(async () => {
-					const { id } = toEntry;
+					const { id } = entry;
 					if (drain !== undefined) {
+						const isDraining = drain !== "ended";
 						const reason =
 							drain === "ended" ? undefined : `${drainingReasonPrefix}${new Date(drain.untilMs).toISOString()}`;
-						await client.agent.serviceMaintenance(id, drain !== "ended", reason === undefined ? {} : { reason });
+						await client.agent.serviceMaintenance(id, isDraining, reason === undefined ? {} : { reason });
 					}
 					if (health !== undefined) await client.agent.updateCheck(healthCheckId(id), health);
 				}),
@@ -82,7 +91,8 @@ export function createConsulBackend(client: Client, { isLasting } = { isLasting:
 				const filter = `Notes matches "^${drainingReasonPrefix}" and CheckID matches "^${serviceMaintenancePrefix}"`;
 				const checks = Object.values(await client.agent.checks({ filter }));
 
-				// Maintenance with a TTL belongs to `disco deploy` for as long as that command keeps renewing it.
+				// `disco deploy` also drains services, using maintenance with a TTL that it keeps renewing. Leave those
+				// services alone until the TTL has expired.
 				const own = checks.filter(({ Type, Output }) => Type !== "ttl" || Output.startsWith("TTL expired"));
 				return new Set(own.map(({ CheckID }) => CheckID.slice(serviceMaintenancePrefix.length)));
 			},
@@ -98,8 +108,9 @@ function healthCheckId(serviceId: string): string {
 }
 
 /**
- * Returns the IDs that the agent assigns to a service's checks. The agent numbers the checks in a list, so the ID of a
- * check defined by labels changes while its container is paused.
+ * Returns the IDs that the agent assigns to a service's checks. The check defined by labels is `service:ID` on its own,
+ * but `service:ID:1` in a list with the container's health check. Its ID therefore changes when that second check is
+ * added, as when a container is paused.
  */
 function expectedCheckIds({ id, check, health }: WantedService): readonly string[] {
 	if (health === undefined) return check === undefined ? [] : [`service:${id}`];
@@ -156,11 +167,16 @@ interface EntryState {
 
 function toEntryFields(service: AgentService): EntryFields {
 	const { ID: id, Service: name, Tags, Meta, Address: address, Port: port, TaggedAddresses } = service;
+
+	// The agent itself copies an IPv6 service address into the tagged addresses. Ignore such a copy, because we did not
+	// register it, and it would make the entry look changed.
 	const ipv6 = TaggedAddresses?.["lan_ipv6"];
+	const ipv6Field =
+		ipv6 === undefined || ipv6.Address === address ? {} : { ipv6: { address: ipv6.Address, port: ipv6.Port } };
+
 	return {
 		...{ id, name, tags: Tags ?? [], meta: Meta ?? {}, address, port },
-		// The agent itself adds the address of an IPv6 service as a tagged address.
-		...(ipv6 === undefined || ipv6.Address === address ? {} : { ipv6: { address: ipv6.Address, port: ipv6.Port } }),
+		...ipv6Field,
 		...(service.EnableTagOverride === true ? { tagOverride: true } : {}),
 	};
 }

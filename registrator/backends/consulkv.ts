@@ -47,8 +47,9 @@ function toEntry(keyPrefix: string, service: WantedService): RegistryEntry {
 /**
  * Returns a function that writes and deletes keys, whatever characters they contain.
  *
- * In Consul 1.21.5, `/v1/kv` rejects keys that contain a colon, as all of our IDs do. Transactions accept such keys, so
- * the function falls back to them, and the keys are the same with every version.
+ * Consul 1.21.5 rejects `/v1/kv` requests for keys that contain a colon, and all of our IDs contain one. Transactions
+ * accept such keys, so the function switches to them after the first rejection. The same keys therefore work with every
+ * Consul version.
  */
 function createKeyWriter(client: Client): (operation: KeyOperation) => Promise<boolean> {
 	let useTransactions = false;
@@ -74,8 +75,8 @@ type KeyOperation =
 	| { readonly verb: "delete"; readonly key: string };
 
 /**
- * Parses a key into an entry. A name can contain slashes, but an ID cannot. Keys under the prefix that have any other
- * form belong to other programs.
+ * Parses a key of the form `PREFIX/NAME/ID` into an entry. A name can contain slashes, but an ID cannot. Returns an
+ * empty list for a key of any other form, because it belongs to another program.
  */
 function parseEntry(keyPrefix: string, key: string, value: string): RegistryEntry[] {
 	const match = /^(.+)\/([^/]+)$/s.exec(key.slice(keyPrefix.length));

@@ -6,6 +6,7 @@ import type { Backend } from "./backend.ts";
  * that in its listings, so that the same change is not logged over and over.
  */
 export function createDryRunBackend(backend: Backend): Backend {
+	// The simulated changes by key. An undefined value stands for a removed entry.
 	const written = new Map<string, RegistryEntry | undefined>();
 
 	return {

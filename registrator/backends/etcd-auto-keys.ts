@@ -3,8 +3,9 @@ import { createEtcdV2Keys, type EtcdKeys } from "./etcd-keys.ts";
 import { createEtcdV3Keys } from "./etcd-v3-keys.ts";
 
 /**
- * Creates a client that uses the v2 API if the server supports it, and v3 otherwise. It prefers v2 because
- * `--enable-v2` suggests that other programs read from that API. `ping` detects the version; until then, v2 is assumed.
+ * Creates a client that uses etcd's v2 API if the server supports it, and v3 otherwise. The two APIs have separate
+ * data, and a server that was started with `--enable-v2` probably has clients that read from v2, so v2 is preferred.
+ * `ping` detects the version; until then, v2 is assumed.
  */
 export function createAutoEtcdKeys(host: string): EtcdKeys {
 	const v2 = createEtcdV2Keys(host);

@@ -40,7 +40,10 @@ export function createEtcdV2Keys(host: string): EtcdKeys {
 	const client = createClient({ address: `http://${host === "" ? "127.0.0.1:2379" : host}`, timeoutMs: responseMsMax });
 	const keyUrlPath = (path: string) => `/v2/keys${path.split("/").map(encodeURIComponent).join("/")}`;
 
-	const checkStatus = async (response: Promise<Answer>, allowNotFound: boolean): Promise<Answer> => {
+	const checkStatus = async (
+		response: Promise<Answer>,
+		{ allowNotFound } = { allowNotFound: false },
+	): Promise<Answer> => {
 		const received = await response;
 		if (received.status < 300 || (allowNotFound && received.status === 404)) return received;
 
@@ -66,16 +69,14 @@ export function createEtcdV2Keys(host: string): EtcdKeys {
 		async set(path, value, ttlSeconds) {
 			const form = new URLSearchParams({ value, ...(ttlSeconds > 0 ? { ttl: String(ttlSeconds) } : {}) });
 			const headers = { "content-type": "application/x-www-form-urlencoded" };
-			await checkStatus(
-				client.request({ method: "PUT", path: keyUrlPath(path), headers, body: form.toString() }),
-				false,
-			);
+			await checkStatus(client.request({ method: "PUT", path: keyUrlPath(path), headers, body: form.toString() }));
 		},
 		async remove(path) {
-			await checkStatus(client.request({ method: "DELETE", path: keyUrlPath(path) }), true);
+			await checkStatus(client.request({ method: "DELETE", path: keyUrlPath(path) }), { allowNotFound: true });
 		},
 		async list(dir) {
-			const response = await checkStatus(client.request({ path: keyUrlPath(dir), query: { recursive: "true" } }), true);
+			const request = client.request({ path: keyUrlPath(dir), query: { recursive: "true" } });
+			const response = await checkStatus(request, { allowNotFound: true });
 			if (response.status === 404) return [];
 			const { node } = JSON.parse(response.body.toString("utf8")) as { readonly node?: EtcdNode };
 			return node === undefined ? [] : flattenKeys(node);

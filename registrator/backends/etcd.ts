@@ -58,8 +58,8 @@ function createKeysBackend(
 }
 
 /**
- * Parses a key into an entry. A name can contain slashes, but an ID cannot. Keys under the directory that have any
- * other form belong to other programs.
+ * Parses a key of the form `PREFIX/NAME/ID` into an entry. A name can contain slashes, but an ID cannot. Returns an
+ * empty list for a key of any other form, because it belongs to another program.
  */
 function parseEntry(prefix: string, { path, value }: EtcdKey): RegistryEntry[] {
 	const match = /^(.+)\/([^/]+)$/s.exec(path.slice(prefix.length));

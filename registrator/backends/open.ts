@@ -22,10 +22,14 @@ type Environment = Readonly<Record<string, string | undefined>>;
 export interface BackendOptions {
 	/** How long entries in etcd live unless they are written again. With 0, they never expire. */
 	readonly ttlSeconds: number;
+	/** Whether to behave exactly like the original registrator (`-compat`). */
 	readonly compat: boolean;
 	/** The file that contains the agent's token. If it is undefined or empty, the token comes from the environment. */
 	readonly tokenFile?: string;
-	/** Describes this registrator to the agent. Absent for other registries and for one-off runs. */
+	/**
+	 * The description with which a long-running registrator announces itself to the agent. Absent for one-off runs, and
+	 * ignored by registries other than an agent.
+	 */
 	readonly tool?: AnnouncedTool;
 }
 
@@ -64,14 +68,16 @@ export function openBackend(uri: string, environment: Environment, options: Back
 		timeoutMs: responseMsMax,
 	};
 
-	const withHostOptions = (options: ClientOptions) =>
-		host === "" ? fromEnvironment : { ...fromEnvironment, ...options };
-	const connect = (given: ClientOptions) => createClient(compat ? given : withToolAccess(given, environment));
-	const consul = (given: ClientOptions) =>
-		createConsulBackend(connect(given), { isLasting: options.tool !== undefined });
-	const consulKv = (given: ClientOptions, prefix: string) => {
+	// A host in the URI overrides the address from the environment.
+	const withHostOptions = (hostOptions: ClientOptions) =>
+		host === "" ? fromEnvironment : { ...fromEnvironment, ...hostOptions };
+	const connect = (settings: ClientOptions) => createClient(compat ? settings : withToolAccess(settings, environment));
+
+	const consul = (settings: ClientOptions) =>
+		createConsulBackend(connect(settings), { isLongRunning: options.tool !== undefined });
+	const consulKv = (settings: ClientOptions, prefix: string) => {
 		requirePrefix(prefix);
-		return createConsulKvBackend(connect(given), prefix);
+		return createConsulKvBackend(connect(settings), prefix);
 	};
 
 	switch (scheme.toLowerCase()) {
@@ -95,8 +101,10 @@ export function openBackend(uri: string, environment: Environment, options: Back
 			return createEtcdBackend(createEtcdV3Keys(host), path, ttlSeconds);
 		case "skydns2":
 			return createSkyDnsBackend(createAutoEtcdKeys(host), path, ttlSeconds);
-		case "zookeeper":
-			return createZooKeeperBackend(createZooKeeperNodes(host), path, !compat);
+		case "zookeeper": {
+			const createsParents = !compat;
+			return createZooKeeperBackend(createZooKeeperNodes(host), path, createsParents);
+		}
 		default: {
 			const suggestion = nearest(scheme, schemes);
 			const advice = suggestion === undefined ? `use one of ${schemes.join(", ")}` : `did you mean ${suggestion}://?`;
@@ -105,6 +113,7 @@ export function openBackend(uri: string, environment: Environment, options: Back
 	}
 }
 
+/** Returns the client options from the environment. A `tokenFile` replaces the token that the environment specifies. */
 function clientOptions(environment: Environment, tokenFile = ""): ClientOptions {
 	const { token, ...others } = clientOptionsFromEnvironment(environment, { followsTokenFile: true });
 	if (tokenFile !== "") return { ...others, tokenFile };

@@ -2,7 +2,7 @@ import { errorCode } from "../../lib/errors.ts";
 
 /**
  * Runs `call`, and retries it once, immediately, if the connection fails. The agent may close a keep-alive connection
- * just as it is reused. Use this only for idempotent calls.
+ * just as it is reused, in which case a new connection succeeds. Use this only for idempotent calls.
  */
 export async function withOneRetry(call: () => Promise<void>): Promise<void> {
 	try {

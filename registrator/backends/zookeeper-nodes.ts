@@ -43,8 +43,12 @@ const sessionMs = 10_000;
 type ZooKeeperLibrary = typeof import("node-zookeeper-client");
 /** The library's private connection manager, which connects and receives replies. */
 type Connection = ReplyReceiver & { readonly socket?: Socket; onSocketConnected(): void };
+/**
+ * The ZooKeeper errors that a caller may expect and handle: the node or its parent does not exist, the node exists
+ * already, or the node has children.
+ */
 type Refusal = "NO_NODE" | "NODE_EXISTS" | "NOT_EMPTY";
-type Reply<Result> = { readonly result: Result } | { readonly refusal: Refusal };
+type Reply<Result> = { readonly result: Result } | { readonly expectedError: Refusal };
 type Callback<Result> = (error: Error | Exception | null, result: Result) => void;
 
 /**
@@ -79,8 +83,8 @@ export function createZooKeeperNodes(hosts: string): ZooKeeperNodes {
 	};
 
 	/**
-	 * Sends one request as soon as the connection is open. If ZooKeeper rejects the request, throws, unless the reason is
-	 * in `accepted`.
+	 * Sends one request as soon as the connection is open. An error that is listed in `accepted` is returned as the
+	 * reply, and any other error is thrown.
 	 */
 	const call = async <Result>(
 		action: string,
@@ -109,9 +113,9 @@ export function createZooKeeperNodes(hosts: string): ZooKeeperNodes {
 
 				const done: Callback<Result> = (error, result) => {
 					const name = error === null || !("getName" in error) ? undefined : error.getName();
-					const refusal = accepted.find((each) => each === name);
+					const expectedError = accepted.find((each) => each === name);
 					if (error === null || error === undefined) resolve({ result });
-					else if (refusal !== undefined) resolve({ refusal });
+					else if (expectedError !== undefined) resolve({ expectedError });
 					else reject(requestError(action, name ?? errorMessage(error)));
 				};
 				send(client, done, zookeeper);
@@ -135,7 +139,7 @@ export function createZooKeeperNodes(hosts: string): ZooKeeperNodes {
 			const reply = await call<string>(`creating ${path}`, ["NODE_EXISTS", "NO_NODE"], (client, done, { CreateMode }) =>
 				client.create(path, CreateMode.PERSISTENT, done),
 			);
-			return "result" in reply || reply.refusal === "NODE_EXISTS";
+			return "result" in reply || reply.expectedError === "NODE_EXISTS";
 		},
 		async hold(path, data) {
 			const bytes = Buffer.from(data);
@@ -144,8 +148,10 @@ export function createZooKeeperNodes(hosts: string): ZooKeeperNodes {
 				["NODE_EXISTS", "NO_NODE"],
 				(client, done, { CreateMode }) => client.create(path, bytes, CreateMode.EPHEMERAL, done),
 			);
-			if ("result" in creation || creation.refusal === "NO_NODE") return "result" in creation;
+			if ("result" in creation) return true;
+			if (creation.expectedError === "NO_NODE") return false;
 
+			// The node exists already. Its owning session cannot be changed, so replace the node in one transaction.
 			const takeover = await call<unknown>(`taking over ${path}`, ["NO_NODE"], (client, done, { CreateMode }) =>
 				client.transaction().remove(path).create(path, bytes, CreateMode.EPHEMERAL).commit(done),
 			);

@@ -36,6 +36,7 @@ export function guardReplies(connection: ReplyReceiver): void {
 
 	connection.onSocketData = (bytes) => {
 		const { socket } = connection;
+		// After a reconnect, discard the bytes from the previous socket and expect a new handshake.
 		if (socket !== currentSocket) {
 			currentSocket = socket;
 			isConnected = false;
@@ -53,7 +54,8 @@ export function guardReplies(connection: ReplyReceiver): void {
 				chunks = [all.subarray(size)];
 				bufferedBytes -= size;
 
-				checkReply(reply, isConnected ? connection.pendingQueue[0]?.request.header.type : undefined, isConnected);
+				const pendingOpcode = isConnected ? connection.pendingQueue[0]?.request.header.type : undefined;
+				checkReply(reply, pendingOpcode, isConnected);
 				isConnected = true;
 				receive.call(connection, reply);
 			}
@@ -70,8 +72,8 @@ const opcodes = { error: -1, create: 1, remove: 2, read: 4, list: 12, transactio
 const headerBytes = 16;
 
 /**
- * Throws a `RangeError` if a length field in the reply is impossible. `type` is the opcode of the oldest pending
- * request.
+ * Throws a `RangeError` if a length field in the reply is impossible. Replies do not state their type, but they arrive
+ * in order, so `type` is the opcode of the oldest pending request.
  */
 function checkReply(reply: Buffer, type: number | undefined, isConnected: boolean): void {
 	const reader = new LengthReader(reply, lengthBytes);
@@ -82,6 +84,8 @@ function checkReply(reply: Buffer, type: number | undefined, isConnected: boolea
 		return;
 	}
 
+	// The header consists of the request ID, an 8-byte transaction ID and an error code. A negative request ID marks a
+	// ping or a notification, and a failure has no body, so neither needs more checks.
 	const isResponse = reader.number() >= 0;
 	reader.skip(headerBytes - 2 * lengthBytes);
 	const isFailure = reader.number() !== 0;
@@ -92,6 +96,7 @@ function checkReply(reply: Buffer, type: number | undefined, isConnected: boolea
 	else if (type === opcodes.transaction) checkTransaction(reader);
 }
 
+/** Checks the results of a transaction. Each begins with its opcode, a flag that marks the end, and an error code. */
 function checkTransaction(reader: LengthReader): void {
 	for (;;) {
 		const type = reader.number();

@@ -6,8 +6,8 @@ import type { Backend } from "./backend.ts";
 import type { ZooKeeperNodes } from "./zookeeper-nodes.ts";
 
 /**
- * How many times to try a registration. Another client may remove the parent node in between, when it deregisters the
- * last service of that name.
+ * How many times to try a registration. Between our creating the parent node and the service's node, another client may
+ * remove the parent, because it has deregistered the last service of that name.
  */
 const attemptsMax = 5;
 
@@ -29,6 +29,7 @@ export function createZooKeeperBackend(nodes: ZooKeeperNodes, path: string, crea
 
 	const createBasePath = async () => {
 		if (base === "/") return;
+		// For `/a/b`, these are the empty string, `/a` and `/a/b`.
 		const dirs = base.split("/").map((_, index, parts) => parts.slice(0, index + 1).join("/"));
 		for (const dir of createsParents ? dirs.slice(1) : [base]) await nodes.make(dir);
 	};
@@ -56,6 +57,7 @@ export function createZooKeeperBackend(nodes: ZooKeeperNodes, path: string, crea
 		},
 		async deregister({ key }) {
 			await nodes.remove(key);
+			// Also remove the node for the service's name. This does nothing while that node has other children.
 			await nodes.remove(key.slice(0, key.lastIndexOf("/")));
 		},
 		async list() {
@@ -74,8 +76,9 @@ export function createZooKeeperBackend(nodes: ZooKeeperNodes, path: string, crea
 }
 
 /**
- * Reads an entry. The data does not contain the service ID, so entries from other programs or previous runs are never
- * treated as ours. Those from previous runs expire with their session.
+ * Reads an entry. The node's data does not contain the service ID, so the key is used as the ID. As a result, the
+ * registrator never recognizes a leftover entry as its own, and never removes it. This is harmless, because entries
+ * from previous runs expire with their session.
  */
 async function readEntry(nodes: ZooKeeperNodes, key: string, name: string): Promise<RegistryEntry | undefined> {
 	const fingerprint = await nodes.read(key);

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { DiscoError } from "../../lib/errors.ts";
 import { type DockerContext, dockerConfigDir, type Files, readContext, readCurrentContext } from "./context.ts";
 
-/** The address of Docker's API. */
+/** The address of Docker's API. `text` is the form that is shown in messages. */
 export type DockerAddress =
 	| { readonly kind: "socket"; readonly path: string; readonly text: string }
 	| {
@@ -38,20 +38,20 @@ export function dockerAddress(
 	compat: boolean,
 	platform = process.platform,
 ): DockerAddress {
-	const given = environment["DOCKER_HOST"] ?? "";
-	if (given !== "") return parseDockerHost(given, environment, "DOCKER_HOST");
+	const dockerHost = environment["DOCKER_HOST"] ?? "";
+	if (dockerHost !== "") return parseDockerHost(dockerHost, environment, "DOCKER_HOST");
 	if (compat) return socketAddress(originalRegistratorSocket);
 
-	const named = readContext(environment["DOCKER_CONTEXT"] ?? "", environment, files);
-	if (named !== undefined) return resolveContextAddress(named, environment);
+	const namedContext = readContext(environment["DOCKER_CONTEXT"] ?? "", environment, files);
+	if (namedContext !== undefined) return resolveContextAddress(namedContext, environment);
 	if (files.exists(defaultSocket)) return socketAddress(defaultSocket);
 
 	const chosen = readCurrentContext(environment, files);
 	if (chosen !== undefined) return resolveContextAddress(chosen, environment);
 
 	const dir = dockerConfigDir(environment);
-	const others = [...(dir === undefined ? [] : [join(dir, "run/docker.sock")]), originalRegistratorSocket];
-	const found = others.find((path) => files.exists(path));
+	const desktopSockets = dir === undefined ? [] : [join(dir, "run/docker.sock")];
+	const found = [...desktopSockets, originalRegistratorSocket].find((path) => files.exists(path));
 	if (found === undefined && platform === "win32") {
 		throw new DiscoError("DOCKER_HOST_INVALID", `Docker on Windows uses a named pipe, ${pipeAdvice}`);
 	}
@@ -83,7 +83,9 @@ export function parseNamedDockerAddresses(
 	const named = texts.map((text): NamedDockerAddress => {
 		const [, name = "", addressText = ""] = /^(?:([^=:/]+)=)?(.*)$/s.exec(text) ?? [];
 		const address = parseDockerHost(addressText, environment, "-docker");
-		return { owner: name || (address.kind === "tcp" ? address.host.replaceAll(":", "-") : ""), address };
+		// Colons separate the parts of a service ID, so those of an IPv6 address are replaced.
+		const defaultName = address.kind === "tcp" ? address.host.replaceAll(":", "-") : "";
+		return { owner: name || defaultName, address };
 	});
 
 	for (const [index, { owner }] of named.entries()) {
@@ -141,8 +143,9 @@ function socketAddress(path: string): DockerAddress {
  * Returns the certificate directory. As in Docker's own client, it defaults to `~/.docker` if TLS verification is on.
  */
 function findCertDir(environment: Environment): string | undefined {
-	const given = environment["DOCKER_CERT_PATH"] ?? "";
-	if (given !== "") return given;
+	const certPath = environment["DOCKER_CERT_PATH"] ?? "";
+	if (certPath !== "") return certPath;
+
 	const home = environment["HOME"] ?? "";
 	return (environment["DOCKER_TLS_VERIFY"] ?? "") !== "" && home !== "" ? `${home}/.docker` : undefined;
 }

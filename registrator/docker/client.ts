@@ -22,7 +22,8 @@ export async function createDockerClient(address: DockerAddress): Promise<Aborta
 	const { default: Client } = await import("dockerode");
 	const options = clientOptions(address);
 
-	// dockerode would read this variable itself, and fail over missing certificates that this address does not need.
+	// Hide DOCKER_HOST while the client is created. Otherwise dockerode would read the variable itself, and throw an
+	// error about missing certificates that this address does not need.
 	const host = process.env["DOCKER_HOST"];
 	delete process.env["DOCKER_HOST"];
 	try {

@@ -63,7 +63,7 @@ export function parseContainer(inspect: unknown): Container {
 			entries(field(network, "Ports")).map(([port, bindings]) => [port, list(bindings).flatMap(parseBinding)]),
 		),
 		networkMode: text(field(field(inspect, "HostConfig"), "NetworkMode")),
-		addresses: addresses(network),
+		addresses: parseIpv4Addresses(network),
 		addresses6: networkAddresses(network, "GlobalIPv6Address"),
 		running: field(state, "Running") === true && field(state, "Restarting") !== true,
 		paused: field(state, "Paused") === true,
@@ -161,13 +161,15 @@ function parseBinding(binding: unknown): PortBinding[] {
 	return hostPort > 0 ? [{ hostAddress: text(field(binding, "HostIp")), hostPort }] : [];
 }
 
-function addresses(network: unknown): Record<string, string> {
+/** Returns the container's IPv4 address in each network. */
+function parseIpv4Addresses(network: unknown): Record<string, string> {
 	const found = networkAddresses(network, "IPAddress");
-	// Engines that predate user-defined networks report the bridge address only here. Podman calls that network `podman`.
+
+	// Engines that predate user-defined networks report the address in the default bridge network only in this top-level
+	// field. Podman repeats it there, but lists it under the network `podman`, so it must not be added a second time.
 	const bridge = text(field(network, "IPAddress"));
-	return bridge === "" || found["bridge"] !== undefined || Object.values(found).includes(bridge)
-		? found
-		: { ...found, bridge };
+	const isAlreadyListed = found["bridge"] !== undefined || Object.values(found).includes(bridge);
+	return bridge === "" || isAlreadyListed ? found : { ...found, bridge };
 }
 
 function networkAddresses(network: unknown, key: string): Record<string, string> {
@@ -178,6 +180,7 @@ function networkAddresses(network: unknown, key: string): Record<string, string>
 	);
 }
 
+/** Returns a field of an object, or undefined if `value` is not an object. */
 function field(value: unknown, name: string): unknown {
 	return typeof value === "object" && value !== null ? (value as Record<string, unknown>)[name] : undefined;
 }
@@ -194,7 +197,7 @@ function entries(value: unknown): [string, unknown][] {
 	return typeof value === "object" && value !== null ? Object.entries(value) : [];
 }
 
-/** The value of SIGRTMIN in glibc, which is the base of `SIGRTMIN+3` (systemd's stop signal). */
+/** The values of SIGRTMIN and SIGRTMAX in glibc, to which names such as `SIGRTMIN+3` (systemd's stop signal) refer. */
 const realTimeFirst = 34;
 const realTimeLast = 64;
 

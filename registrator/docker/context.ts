@@ -43,6 +43,7 @@ export function readContext(name: string, environment: Environment, files: Files
 	if (name === "" || name === "default") return undefined;
 
 	const contexts = join(dockerConfigDir(environment) ?? "", "contexts");
+	// The Docker CLI stores each context in a directory that is named after the hash of its name.
 	const id = createHash("sha256").update(name).digest("hex");
 	const path = join(contexts, "meta", id, "meta.json");
 	if (!files.exists(path))

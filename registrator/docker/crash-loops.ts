@@ -23,13 +23,17 @@ type Instances = NonNullable<ToolProblem["Instances"]>;
 
 interface RestartHistory {
 	readonly name: string;
+	/** Docker's count of restarts by the restart policy. */
 	readonly restarts: number;
+	/** The number of consecutive crashes. */
 	readonly crashes: number;
 	readonly instances: Instances;
 	/** The start time according to Docker's clock. */
 	readonly startedAtMs: number;
+	/** The last run that has ended, if its end was observed. */
 	readonly lastRun: { readonly exitCode: number; readonly lengthMs: number } | undefined;
 	readonly isRunning: boolean;
+	/** When the container was last seen to start or stop, by our monotonic clock. */
 	readonly changedMs: number;
 }
 
@@ -46,7 +50,7 @@ export class CrashLoops {
 	inspected(container: Container, instances: Instances): void {
 		const { id, name, startedAtMs, running: isRunning } = container;
 		const { restarts, exitCode, finishedAtMs } = restartState(container);
-		// Docker resets the count when a user starts the container.
+		// Docker resets the restart count when a user starts the container, so any earlier crashes no longer matter.
 		if (restarts === 0) {
 			this.forget(id);
 			return;
@@ -56,10 +60,12 @@ export class CrashLoops {
 		const lastRun = isRunning ? known?.lastRun : { exitCode, lengthMs: finishedAtMs - startedAtMs };
 		// If a container is running when it is first seen, its restarts may have happened long ago, so count only one.
 		const added = known === undefined && isRunning ? 1 : restarts - (known?.restarts ?? 0);
-		const crashes = lastRun === undefined || isCrash(lastRun) ? (known?.crashes ?? 0) + added : 0;
+		const continuesSeries = lastRun === undefined || isCrash(lastRun);
+		const crashes = continuesSeries ? (known?.crashes ?? 0) + added : 0;
 
 		const isSameState = known?.startedAtMs === startedAtMs && known.isRunning === isRunning;
 		const changedMs = isSameState ? known.changedMs : this.#clock.monotonicMs();
+		// A stopped container has no services, so keep the last known ones.
 		const services = instances.length > 0 ? instances : (known?.instances ?? []);
 		this.#containers.set(id, {
 			name,
@@ -73,6 +79,7 @@ export class CrashLoops {
 		});
 	}
 
+	/** Records a `die` event. An event from before the container's latest start is outdated, and is ignored. */
 	died(id: string, exitCode: number, timeMs: number): void {
 		const known = this.#containers.get(id);
 		if (known === undefined || timeMs < known.startedAtMs) return;
@@ -86,6 +93,7 @@ export class CrashLoops {
 		this.#containers.delete(id);
 	}
 
+	/** Returns a problem for each container that is currently in a crash loop. */
 	problems(): readonly ToolProblem[] {
 		const nowMs = this.#clock.monotonicMs();
 
@@ -93,6 +101,7 @@ export class CrashLoops {
 			const { name, restarts, crashes, lastRun, isRunning, changedMs, instances } = container;
 			if (crashes < crashesMin || lastRun === undefined) return [];
 
+			// The loop is over if the container has stayed up, or stayed down, for long enough.
 			const quietMsMax = isRunning ? Math.max(recoveredMs, 2 * lastRun.lengthMs) : stoppedMs;
 			if (nowMs - changedMs > quietMsMax) return [];
 

@@ -10,7 +10,10 @@ const terminatingSignals: readonly number[] = [SIGINT, SIGQUIT, SIGKILL, SIGTERM
 const signalBase = 128;
 /** Docker assigns this exit code to containers that were running when the daemon or the machine went down. */
 const lostExitCode = 255;
-/** Any other signal, such as SIGHUP, counts as the cause of an exit only for this long after it was sent. */
+/**
+ * A signal that does not normally stop a process, such as SIGHUP, counts as the cause of an exit only if the exit
+ * follows within this time.
+ */
 const signalEffectMs = 5_000;
 const containersMax = 10_000;
 const problemsMax = 10;
@@ -38,7 +41,10 @@ interface Exit {
 	readonly wasWatched: boolean;
 }
 
-/** Finds containers that have services, exited with an error without being asked to stop, and stay down. */
+/**
+ * Finds crashed containers: those that had services, exited with an error without being asked to stop, and will not be
+ * restarted by Docker.
+ */
 export class Crashes {
 	readonly #exits = new Map<string, Exit>();
 	readonly #signals = new BoundedMap<string, Signals>({ entriesMax: containersMax });
@@ -46,6 +52,7 @@ export class Crashes {
 	/** The containers that have been seen running since the event stream was opened. */
 	readonly #watched = new Set<string>();
 
+	/** Notes that the event stream was opened again. Events may have been missed, so no container counts as watched. */
 	streamOpened(): void {
 		this.#watched.clear();
 	}
@@ -74,8 +81,8 @@ export class Crashes {
 	}
 
 	/**
-	 * Processes a listing of all containers, and returns the IDs of the failed ones that have yet to be passed to
-	 * `ended`.
+	 * Forgets the exits of containers that a listing no longer shows as failed. Returns the IDs of newly failed
+	 * containers, which the caller must inspect and pass to `ended`.
 	 */
 	listed(listing: readonly DockerListing[]): readonly string[] {
 		const failed = new Set(listing.flatMap(({ id, running, exitCode }) => (!running && exitCode ? id : [])));
@@ -106,7 +113,8 @@ export class Crashes {
 	}
 
 	problems(): readonly ToolProblem[] {
-		// Signals are compared only now, because their events can arrive after the listing.
+		// Whether an exit was requested is decided here rather than in `ended`, because the `kill` event can arrive after
+		// the exit has been recorded.
 		const crashes = [...this.#exits].flatMap(([id, exit]) =>
 			exit.instances.length > 0 && isCrash(exit) && !wasStopped(exit, this.#signals.get(id)) ? exit : [],
 		);
@@ -122,15 +130,22 @@ export class Crashes {
 	}
 }
 
+/**
+ * Returns whether an exit is a failure that Docker will not recover from, judging by its exit code. A container that
+ * still has restarts left is reported by `CrashLoops` instead.
+ */
 function isCrash({ exitCode, stopSignal, isOutOfMemory, hasRestartsLeft, wasWatched }: Exit): boolean {
 	if (exitCode === 0 || hasRestartsLeft) return false;
 	if (isOutOfMemory) return true;
 
 	const signal = exitCode - signalBase;
+	// These two codes also result from a `docker stop` that timed out, or from a shutdown of the machine. They count as a
+	// crash only if we were watching, because a request to stop would then have been seen.
 	if (signal === SIGKILL || exitCode === lostExitCode) return wasWatched;
 	return signal !== SIGTERM && signal !== SIGINT && signal !== stopSignal;
 }
 
+/** Returns whether a signal that was sent through Docker during the container's last run explains its exit. */
 function wasStopped({ startedAtMs, finishedAtMs, stopSignal }: Exit, signals: Signals = new Map()): boolean {
 	return [...signals].some(([signal, timeMs]) => {
 		const isStopRequest = signal === stopSignal || terminatingSignals.includes(signal);

@@ -1,9 +1,11 @@
 /** A container event of a kind that the registrator handles. */
 export interface DockerEvent {
 	/**
+	 * The kind of event. `start`, `die` (exited) and `destroy` (removed) are Docker's own names. The others mean:
+	 *
 	 * - `kill`: a signal was sent to the container.
 	 * - `health`: the state of its HEALTHCHECK changed, or it was paused or unpaused.
-	 * - `replace`: Compose created its replacement. `containerId` then has only the first 12 digits.
+	 * - `replace`: Compose created a container that will replace it. `containerId` then has only the first 12 digits.
 	 * - `network`: it was disconnected from a network.
 	 * - `update`: its resource limits or restart policy changed.
 	 */

@@ -10,8 +10,9 @@ import { balancerLabel } from "./docker.ts";
 const eventBytesMax = 1024 * 1024;
 /** The timeout for a listing or an inspection. Listing 500 containers takes far less than a second. */
 const callMsMax = 30_000;
-/** The timeout for `answers`. A healthy engine responds to a ping within a few milliseconds. */
+/** The timeout for the quick check of whether Docker responds. A healthy engine needs only a few milliseconds. */
 const pingMsMax = 2_000;
+/** The Docker actions that become events of the same name. */
 const kinds = ["start", "die", "destroy", "kill", "update"] as const;
 const healthActions = ["health_status", "pause", "unpause"];
 const eventFilters = JSON.stringify({
@@ -45,6 +46,7 @@ export async function connectDocker(
 			await call(() => docker.ping(timeoutOptions()));
 		},
 		answers() {
+			// Concurrent callers share one ping.
 			pendingPing ??= docker
 				.ping({ abortSignal: AbortSignal.timeout(pingMsMax) })
 				.then(
@@ -78,7 +80,8 @@ export async function connectDocker(
 			}),
 		follow: ({ signal, onOpen, onEvent }) =>
 			call(async () => {
-				// An engine sends the response headers immediately, even if there are no events.
+				// The timeout covers only the opening of the stream. An engine sends the response headers immediately, even if
+				// there are no events, and the stream may then stay silent for any length of time.
 				const openTimeout = new AbortController();
 				const timer = setTimeout(() => openTimeout.abort(), callMs);
 
@@ -119,8 +122,8 @@ async function* readLines(stream: NodeJS.ReadableStream): AsyncGenerator<string>
 }
 
 /**
- * Parses an event like `parseEvent`, but only logs an unreadable line, because the next listing makes up for the missed
- * event.
+ * Parses an event like `parseEvent`, but logs an unreadable line instead of throwing. Skipping the event is safe,
+ * because the next periodic listing detects the change.
  */
 function readEvent(line: string, logger: Logger): DockerEvent | undefined {
 	try {
@@ -154,7 +157,8 @@ export function parseEvent(line: string): DockerEvent | undefined {
 	const action = event?.Action === "remove" ? "destroy" : event?.Action;
 	const name = actor?.Attributes?.["name"] ?? "";
 
-	// Compose names a replacement container after the ID and name of the one that it replaces.
+	// Compose creates a replacement container under the temporary name `ID_NAME`, where ID is the first 12 digits of the
+	// ID of the container that it replaces.
 	const isComposeCreate = action === "create" && actor?.Attributes?.["com.docker.compose.project"] !== undefined;
 	const replacedId = isComposeCreate ? /^([0-9a-f]{12})_/.exec(name)?.[1] : undefined;
 
@@ -180,12 +184,14 @@ export function parseEvent(line: string): DockerEvent | undefined {
 	};
 }
 
+/** Converts an entry of Docker's container list. */
 export function parseListing(container: Dockerode.ContainerInfo): DockerListing {
 	// Depending on the engine, an empty list can be missing or `null`.
 	const { Id: id, State: state, Status: status = "" } = container;
 	const names = container.Names ?? [];
 	const ports = container.Ports ?? [];
 
+	// Besides `/NAME`, the list can contain names for legacy links, such as `/other/alias`.
 	const name = (names.find((candidate) => candidate.lastIndexOf("/") === 0) ?? names[0] ?? "").replace(/^\//, "");
 	const health = state === "paused" ? state : (/\((?:healthy|unhealthy|health: starting)\)/.exec(status)?.[0] ?? "");
 	const exitCode = /^Exited \((\d+)\)/.exec(status)?.[1];

@@ -4,7 +4,8 @@ import { join } from "node:path";
 
 /**
  * Checks the address that the hostname resolves to. If it is probably not the host's real address, returns the reason
- * as a clause that can follow the address in a warning. `root` and `interfaces` are for tests.
+ * as a clause that completes the warning "SERVICE is registered at ADDRESS, ...". `root` and `interfaces` are for
+ * tests.
  */
 export function findHostAddressWarning(
 	address: string,
@@ -17,7 +18,7 @@ export function findHostAddressWarning(
 	const devices = join(root, "sys/class/net");
 	if (!isInContainer || !existsSync(devices)) return undefined;
 
-	// A container in the host's network sees Docker's bridges.
+	// If a bridge device is visible, this container uses the host's network, so its address is the host's.
 	if (readdirSync(devices).some((name) => existsSync(join(devices, name, "bridge")))) return undefined;
 
 	const isOwn = Object.entries(interfaces()).some(

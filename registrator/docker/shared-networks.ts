@@ -4,12 +4,13 @@ import type { DockerListing } from "./docker.ts";
 const modePrefix = "container:";
 
 /**
- * Tracks containers that share the network of another container (`--network container:vpn`), because their address is
- * valid only while that owner is running.
+ * Tracks containers that share the network of another container (`--network container:vpn`), which is called the owner.
+ * Their address is valid only while the owner is running, so they must be inspected again when it changes.
  */
 export class SharedNetworks {
 	/** Maps each such container to the IDs of the containers that it depends on. */
 	readonly #owners = new Map<string, Set<string>>();
+	/** The digest of each running container in the previous listing, by container ID. */
 	#digests: ReadonlyMap<string, string> = new Map();
 
 	/**
@@ -23,7 +24,8 @@ export class SharedNetworks {
 		const chain = new Set<string>();
 		let owner: Container | undefined = container;
 
-		// The referenced container can itself use the network of a third one.
+		// Follow the chain of references, because the referenced container can itself use the network of a third one. A
+		// reference can be a name, so the ID is recorded as well.
 		while (owner?.networkMode.startsWith(modePrefix)) {
 			const reference = owner.networkMode.slice(modePrefix.length);
 			if (chain.has(reference)) return undefined;
@@ -41,8 +43,8 @@ export class SharedNetworks {
 	}
 
 	/**
-	 * Returns the containers whose owner has stopped or changed since the previous listing. This makes up for missed
-	 * events.
+	 * Returns the containers that share a network and must be inspected again, because they or their owner have stopped
+	 * or changed since the previous listing. This catches changes whose events were missed.
 	 */
 	outdated(listing: readonly DockerListing[]): readonly string[] {
 		const previous = this.#digests;

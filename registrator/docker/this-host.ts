@@ -28,7 +28,8 @@ export async function detectThisHost(
 		return { name: hostname(), address: await resolveHostAddress(hostname()), inVirtualMachine: false };
 	}
 
-	// A Mac's hostname changes with its network, whereas `LocalHostName` changes only when the user edits it.
+	// Prefer `LocalHostName`, which changes only when the user edits it. A Mac's hostname changes with its network, and
+	// the service IDs would change with it.
 	const name = await run("scutil", ["--get", "LocalHostName"]).catch(() => "");
 	return { name: name === "" ? hostname() : `${name}.local`, address: "127.0.0.1", inVirtualMachine: true };
 }

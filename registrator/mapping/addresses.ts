@@ -8,7 +8,7 @@ export interface AddressOptions {
 	readonly ip: string;
 	/** The name of the label that contains the address (`-useIpFromLabel`), or empty if not given. */
 	readonly addressLabel: string;
-	/** The network through which its containers are reached (`-network`), or empty if not given. */
+	/** The network in which containers are reached at their own addresses (`-network`), or empty if not given. */
 	readonly network: string;
 	/** The network to use when a container is reached at its own address and no other option selects a network. */
 	readonly preferredNetwork?: string | undefined;
@@ -23,6 +23,7 @@ export interface AddressOptions {
 	readonly hostAddressWarning?: string | undefined;
 	/** True if only this machine can reach the containers, in which case a loopback address is correct. */
 	readonly localOnly: boolean;
+	/** Whether to behave exactly like the original registrator, including its bugs. */
 	readonly compat: boolean;
 }
 
@@ -41,9 +42,10 @@ export interface Endpoint {
  * `selectNetwork`. If it is set, the container is reached at its own address and port in that network, even if the port
  * is not published.
  *
- * By default, the address and the port always belong together. With `compat`, a published port in a user-defined
- * network gets the container's address but the host's port, which no client can reach, and a container without a
- * network is registered with an empty address.
+ * By default, the container's address is paired with the container's port, and the host's address with the published
+ * port. `compat` reproduces two bugs of the original registrator: a published port in a user-defined network gets the
+ * container's address but the host's port, which no client can reach, and a container without a network is registered
+ * with an empty address.
  */
 export function resolveEndpoint(
 	container: Container,
@@ -65,7 +67,8 @@ export function resolveEndpoint(
 	if (address === undefined) return undefined;
 
 	const ipv6 = labelAddress === undefined ? resolveIpv6Endpoint(container, port, network, options) : undefined;
-	return { address, port: registeredPort, ...(ipv6 === undefined || ipv6.address === address ? {} : { ipv6 }) };
+	const ipv6Field = ipv6 === undefined || ipv6.address === address ? {} : { ipv6 };
+	return { address, port: registeredPort, ...ipv6Field };
 }
 
 /**
@@ -120,10 +123,13 @@ export function networkWarnings(
 	}
 
 	const isChosen = networks.includes(options.network) || networks.includes(options.preferredNetwork ?? "");
-	if (!options.internal || isChosen || networks.length < 2 || container.networkMode.startsWith("container:")) return [];
+	const isAmbiguous = options.internal && !isChosen && networks.length >= 2;
+	if (!isAmbiguous || container.networkMode.startsWith("container:")) return [];
 
 	const used = mainNetwork(container, options);
-	return [`registered in the network ${used}, one of ${list}; choose another with SERVICE_NETWORK or -network`];
+	return [
+		`it is in several networks (${list}) and is registered with its address in ${used}; choose another network with SERVICE_NETWORK or -network`,
+	];
 }
 
 /**
@@ -141,8 +147,8 @@ export function fallbackBridge(container: Container, options: AddressOptions): s
 }
 
 /**
- * Returns the label's value up to its last slash, so that `10.1.2.3/24` is accepted; undefined if the container does
- * not have this label.
+ * Returns the address in a label, without a prefix length such as the `/24` in `10.1.2.3/24`. Returns undefined if the
+ * container does not have this label.
  */
 function addressFromLabel(container: Container, label: string): string | undefined {
 	const value = label === "" ? undefined : container.labels[label];
@@ -151,6 +157,10 @@ function addressFromLabel(container: Container, label: string): string | undefin
 	return slash < 0 ? value : value.slice(0, slash);
 }
 
+/**
+ * Returns the address of a port if neither a label nor a selected network determines it, or undefined if the port
+ * cannot be reached.
+ */
 function resolvePortAddress(
 	container: Container,
 	port: ServicePort,
@@ -168,20 +178,24 @@ function resolvePortAddress(
 	return bound === "" || bound === "0.0.0.0" || bound === "::" ? options.hostAddress : bound;
 }
 
-/** Returns the address of a container that uses the network of `owner`. */
+/**
+ * Returns the address of a container that uses the network of `owner`, or undefined if it cannot be reached. An empty
+ * address stands for the agent's node.
+ */
 function sharedAddress(container: Container, owner: Container, options: AddressOptions): string | undefined {
 	if (owner.networkMode === "host") return "";
 
-	// A restart gives the owner a new network, while the container stays in the old one.
+	// A restart gives the owner a new network namespace. The container stays in the old one, so the owner's address no
+	// longer leads to it.
 	const hasRestarted = owner.startedAtMs > container.startedAtMs;
 	if (hasRestarted || hasUserModeNetwork(owner) || isDisconnected(owner)) return undefined;
 	return ownAddress(owner, options);
 }
 
 /**
- * Returns whether a started container is not in any network. Its empty address would stand for the machine's address,
- * where another program may be using the port. Services from files have no start time, and for them the machine's
- * address is correct.
+ * Returns whether a started container is not in any network. It must not be registered, because its empty address would
+ * stand for the machine's address, where another program may be using the port. Services from files have no network
+ * either, but the machine's address is correct for them. They are recognized by having no start time.
  */
 function isDisconnected(container: Container): boolean {
 	return container.startedAtMs > 0 && listNetworks(container).length === 0;
@@ -217,8 +231,8 @@ function ownAddress(container: Container, options: AddressOptions): string {
 }
 
 /**
- * Returns the container's main network: the preferred network if it is in it, or else the one that it was started with,
- * or else the first by name.
+ * Returns the container's main network. This is the preferred network if the container is connected to it, or else the
+ * network that the container was started with, or else its first network by name.
  */
 function mainNetwork(container: Container, { preferredNetwork = "" }: AddressOptions): string | undefined {
 	const mode = container.networkMode === "default" ? "bridge" : container.networkMode;

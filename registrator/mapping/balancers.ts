@@ -4,7 +4,7 @@ import type { DockerListing } from "../docker/docker.ts";
 import { pairsMax } from "./meta.ts";
 import type { MappingResult } from "./services-from-container.ts";
 
-/** A running container with `balancerLabel`. */
+/** A running load balancer container, which is recognized by the label `disco.balancer`. */
 export interface Balancer {
 	readonly name: string;
 	readonly networks: readonly string[];
@@ -21,8 +21,8 @@ export function listRunningBalancers(listing: readonly DockerListing[]): readonl
 
 /**
  * Adds a warning and Meta keys to each service whose network has no load balancer connected to it. Docker drops packets
- * between its networks, so the load balancer returns 503 even though the service is healthy. `owner` is the container
- * that owns the addresses.
+ * between its networks, so the load balancer would return 503 even though the service is healthy. `owner` is the
+ * services' container or, if it shares another container's network, that other container.
  */
 export function flagUnconnectedServices(
 	mapped: MappingResult,
@@ -45,6 +45,7 @@ export function flagUnconnectedServices(
 		);
 
 		const meta = { ...service.meta, [unconnectedKeys.network]: network, [unconnectedKeys.balancer]: balancer.name };
+		// If Meta is full, leave the keys out, because the registry would reject the service. The warning still appears.
 		return Object.keys(meta).length > pairsMax ? service : { ...service, meta };
 	});
 

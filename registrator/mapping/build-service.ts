@@ -14,7 +14,10 @@ export interface BuiltService extends NamedPort {
 	readonly service: WantedService;
 }
 
-/** Builds the complete service for a port, with its tags, Meta, checks and drain time. */
+/**
+ * Builds the complete service for a port, with its tags, Meta, checks and drain time. `forcedTags` is the rendered
+ * value of `-tags`. With `compat`, the features that the original registrator does not have are left out.
+ */
 export function buildService(
 	named: NamedPort,
 	container: Container,
@@ -58,7 +61,8 @@ export function buildService(
 
 /**
  * Returns the metadata to publish for a port. Secrets are removed, and the route keys as written are replaced by those
- * that apply to this port. Route keys come first, so that they are sure to fit into Meta, and route warnings come last.
+ * that apply to this port. Meta holds a limited number of keys, so they are ordered by importance: route keys first,
+ * and route warnings last.
  */
 function publishedMetadata(
 	named: NamedPort,
@@ -78,14 +82,20 @@ function publishedMetadata(
 	return { metadata: { ...metadata, values }, warnings };
 }
 
-/** Returns why balancers on other machines cannot reach a port, in cases where they need it to be published. */
+/**
+ * Returns why balancers on other machines cannot reach a port. Returns undefined if they can, or if the port need not
+ * be published because it is reached at the container's own address or through the mTLS link.
+ */
 function findPublishingProblem({ port, network }: NamedPort, options: MappingOptions): string | undefined {
 	if (options.internal || options.hasLink || network !== undefined) return undefined;
 	if (options.ip === "" && port.binding !== undefined) return undefined;
 	return publishingProblem(port, options.ip || options.hostAddress);
 }
 
-/** Builds the check of a service. Translated labels can give the check a different port and a Host header. */
+/**
+ * Builds the check of a service. A check that was translated from Traefik labels can have a different port and a Host
+ * header.
+ */
 function buildCheck(
 	{ port, endpoint, portRoutes }: NamedPort,
 	metadata: Metadata,

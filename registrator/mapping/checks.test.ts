@@ -97,19 +97,19 @@ describe("better by default", () => {
 			"a bad interval gives the default one",
 			{ tcp: "1", interval: "5", timeout: "1s" },
 			{ TCP: "10.9.8.7:8001", Interval: "10s", Timeout: "1s" },
-			['SERVICE_CHECK_INTERVAL: "5" is not a duration such as 10s; ignored'],
+			['SERVICE_CHECK_INTERVAL is ignored, because "5" is not a duration such as 10s'],
 		],
 		[
 			"a bad TTL gives no check",
 			{ ttl: "soon" },
 			undefined,
-			['SERVICE_CHECK_TTL: "soon" is not a duration such as 10s; ignored'],
+			['SERVICE_CHECK_TTL is ignored, because "soon" is not a duration such as 10s'],
 		],
 		[
 			"a bad status is left out",
 			{ ttl: "9s", initial_status: "good" },
 			{ TTL: "9s" },
-			['SERVICE_CHECK_INITIAL_STATUS: "good" is not passing, warning or critical; ignored'],
+			['SERVICE_CHECK_INITIAL_STATUS is ignored, because "good" is invalid; expected passing, warning or critical'],
 		],
 		[
 			"a script has its time limit",

@@ -23,12 +23,15 @@ interface CheckResult {
  */
 interface CheckKind {
 	readonly key: string;
-	/** False for TTL checks, which have neither an interval nor a timeout because other programs report their results. */
+	/**
+	 * Whether the agent runs the check periodically. False for TTL checks, whose results are reported by other programs,
+	 * so they have neither an interval nor a timeout.
+	 */
 	readonly probes: boolean;
 	/** Returns the settings that are specific to this kind. See `buildServiceCheck` for `compat`. */
 	readonly define: (value: string, subject: CheckSubject, compat: boolean) => AgentCheckRegistration;
 	/** Whether the original registrator supports `SERVICE_CHECK_TIMEOUT` for this kind. */
-	readonly timeout: boolean;
+	readonly hasCompatTimeout: boolean;
 }
 
 /**
@@ -36,20 +39,25 @@ interface CheckKind {
  * key that is set.
  */
 const kinds: readonly CheckKind[] = [
-	{ key: "check_http", probes: true, timeout: true, define: webCheck("http") },
-	{ key: "check_https", probes: true, timeout: true, define: webCheck("https") },
+	{ key: "check_http", probes: true, hasCompatTimeout: true, define: webCheck("http") },
+	{ key: "check_https", probes: true, hasCompatTimeout: true, define: webCheck("https") },
 	{
 		key: "check_cmd",
 		probes: true,
-		timeout: false,
+		hasCompatTimeout: false,
 		define: (command, { containerId, innerPort }) => ({
 			ScriptArgs: ["check-cmd", containerId.slice(0, 12), String(innerPort), command],
 		}),
 	},
-	{ key: "check_script", probes: true, timeout: false, define: scriptCheck },
-	{ key: "check_ttl", probes: false, timeout: false, define: (ttl) => ({ TTL: ttl }) },
-	{ key: "check_tcp", probes: true, timeout: true, define: (_, { endpoint }) => ({ TCP: hostAndPort(endpoint) }) },
-	{ key: "check_grpc", probes: true, timeout: true, define: grpcCheck },
+	{ key: "check_script", probes: true, hasCompatTimeout: false, define: scriptCheck },
+	{ key: "check_ttl", probes: false, hasCompatTimeout: false, define: (ttl) => ({ TTL: ttl }) },
+	{
+		key: "check_tcp",
+		probes: true,
+		hasCompatTimeout: true,
+		define: (_, { endpoint }) => ({ TCP: hostAndPort(endpoint) }),
+	},
+	{ key: "check_grpc", probes: true, hasCompatTimeout: true, define: grpcCheck },
 ];
 
 export const checkKinds = kinds.map(({ key }) => key);
@@ -87,20 +95,21 @@ export function buildServiceCheck(service: CheckSubject, compat: boolean): Check
 
 	const warnings = (compat ? [] : surplus).map(
 		({ key }) =>
-			`SERVICE_${key.toUpperCase()} is ignored, because a service can have only one check, and ${kind.key.toUpperCase()} takes precedence`,
+			`SERVICE_${key.toUpperCase()} is ignored, because a service can have only one check, and SERVICE_${kind.key.toUpperCase()} takes precedence`,
 	);
 
 	const readDuration = (key: string): string | undefined => {
 		const value = metadataValue(subject.metadata, key);
 		if (value === undefined || compat || (tryParseDurationMs(value) ?? 0) > 0) return value;
-		warnings.push(`SERVICE_${key.toUpperCase()}: "${value}" is not a duration such as 10s; ignored`);
+		warnings.push(`SERVICE_${key.toUpperCase()} is ignored, because "${value}" is not a duration such as 10s`);
 		return undefined;
 	};
 
 	const value = metadataValue(subject.metadata, kind.key) ?? "";
+	// The value of a TTL check is its duration, so the check cannot be registered if that is invalid.
 	if (!kind.probes && readDuration(kind.key) === undefined) return { check: undefined, warnings };
 
-	const supportsTimeout = kind.timeout || (kind.probes && !compat);
+	const supportsTimeout = kind.hasCompatTimeout || (kind.probes && !compat);
 	const timeout = supportsTimeout ? readDuration("check_timeout") : undefined;
 	const status = initialStatus(subject.metadata, compat, warnings);
 	const deregisterAfter = readDuration("check_deregister_after");
@@ -130,13 +139,16 @@ function requestHeaders(metadata: Metadata, warnings: string[]): Pick<AgentCheck
 	if (Header !== undefined) return { Header };
 
 	// The warning omits the value, because it often contains credentials.
-	warnings.push('SERVICE_CHECK_HEADER is neither "Name: value" nor JSON such as {"Name": ["value"]}; ignored');
+	warnings.push(
+		'SERVICE_CHECK_HEADER is ignored, because it is invalid; expected "Name: value" or JSON such as {"Name": ["value"]}',
+	);
 	return {};
 }
 
 /**
- * Defines a script check, which runs its command line in a shell if necessary. The original registrator treats the
- * whole line as the name of a program.
+ * Defines a script check. `$SERVICE_IP` and `$SERVICE_PORT` are replaced by the service's endpoint, and the command
+ * line runs in a shell if it contains spaces, quotes or shell operators. With `compat`, the whole line is treated as
+ * the name of a program, as in the original registrator.
  */
 function scriptCheck(script: string, { endpoint }: CheckSubject, compat: boolean): AgentCheckRegistration {
 	const unbraced = compat ? script : script.replaceAll(/\$\{(SERVICE_(?:IP|PORT))\}/g, "$$$1");
@@ -144,7 +156,8 @@ function scriptCheck(script: string, { endpoint }: CheckSubject, compat: boolean
 		.replaceAll("$SERVICE_IP", () => endpoint.address)
 		.replaceAll("$SERVICE_PORT", () => String(endpoint.port));
 
-	return { ScriptArgs: compat || !/[\s"'|;&<>]/.test(line) ? [line] : ["/bin/sh", "-c", line] };
+	const needsShell = !compat && /[\s"'|;&<>]/.test(line);
+	return { ScriptArgs: needsShell ? ["/bin/sh", "-c", line] : [line] };
 }
 
 /**
@@ -185,6 +198,8 @@ function initialStatus(metadata: Metadata, compat: boolean, warnings: string[]):
 	if (status === undefined) return undefined;
 	if (compat || status === "passing" || status === "warning" || status === "critical") return status as CheckStatus;
 
-	warnings.push(`SERVICE_CHECK_INITIAL_STATUS: "${status}" is not passing, warning or critical; ignored`);
+	warnings.push(
+		`SERVICE_CHECK_INITIAL_STATUS is ignored, because "${status}" is invalid; expected passing, warning or critical`,
+	);
 	return undefined;
 }

@@ -33,12 +33,14 @@ export function explainNoServices({ all, usable }: PortSelection, refusals: read
 
 /** Returns warnings about settings that have no effect, unless the container has opted out. */
 function settingWarnings({ metadata }: Settings, ports: PortSelection, options: MappingOptions): readonly string[] {
+	// No key refers to port 0, so this yields the settings that were written without a port.
 	const general = metadata.forPort(0);
-	if (options.compat || findOptOut(general, false) !== undefined) return [];
+	if (options.compat || findOptOut(general, options.compat) !== undefined) return [];
 
 	const unused = unusedSettings(metadata, ports);
 
-	// With -explicit, most containers are skipped and disco-edge does not log why, so this mistake needs its own warning.
+	// Normally, the message about a skipped container says that it exposes no port. With -explicit, most containers are
+	// skipped, so disco-edge does not log those messages, and this mistake needs its own warning.
 	const hasNoPort = ports.all.length + ports.usable.length === 0;
 	if (!options.explicit || !hasNoPort || metadataValue(general, "name") === undefined) return unused;
 
@@ -54,8 +56,8 @@ function addressWarnings({ name, endpoint, addressProblem }: BuiltService): read
 }
 
 /**
- * Warns about a setting for a port that the image does not expose, which is often left over from a previous version of
- * the image.
+ * Warns if a setting registers a service on a port that the container does not expose. Such a setting is often left
+ * over from a previous version of the image.
  */
 function declaredPortWarnings(
 	{ name, port, metadata, isDeclared }: BuiltService,

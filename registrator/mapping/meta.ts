@@ -38,8 +38,9 @@ export function serviceMeta(metadata: Metadata, compat: boolean): MetaResult {
 }
 
 /**
- * Returns the routes unchanged if all of their keys fit into Meta. Otherwise keeps only their addresses and disables
- * them with a problem, because the key that does not fit may be the one that protects a route.
+ * Returns the routes unchanged if all of their keys fit into Meta. Otherwise disables the routes, because the key that
+ * does not fit may be the one that protects a route. The result then contains only the routes' addresses and a problem
+ * that explains why.
  */
 export function fitRoutesIntoMeta(routes: RouteMeta): RouteMeta {
 	const refusals = [...routes].flatMap(([key, value]) => {
@@ -52,6 +53,7 @@ export function fitRoutesIntoMeta(routes: RouteMeta): RouteMeta {
 	if (problem === undefined) return routes;
 
 	const addresses = [...routes].filter(([key]) => isAddressKey(key) && validateMetaPair(key, "") === undefined);
+	// Each route needs two keys, one for its addresses and one for its problem, so at most half of `pairsMax` fit.
 	return withProblem(
 		new Map(addresses.slice(0, pairsMax / 2).map(([key, list]) => [key, truncateAddressList(list)])),
 		problem,
@@ -61,6 +63,8 @@ export function fitRoutesIntoMeta(routes: RouteMeta): RouteMeta {
 /** Truncates a list of addresses to those that fit into one Meta value. */
 function truncateAddressList(list: string): string {
 	if (Buffer.byteLength(list) <= valueBytesMax) return list;
+	// Leave 3 bytes for the replacement character that results from cutting a multi-byte character. Then drop the last
+	// address, which may be incomplete.
 	const start = Buffer.from(list)
 		.subarray(0, valueBytesMax - 3)
 		.toString();

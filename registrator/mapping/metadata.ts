@@ -24,7 +24,7 @@ export interface Metadata {
 	readonly labelKeys: ReadonlySet<string>;
 }
 
-/** How metadata is written in variables and labels. */
+/** The notation in which metadata is written in variables and labels. */
 export interface MetadataSpelling {
 	/** Prefix of variables and labels, including the underscore: `SERVICE_`. */
 	readonly prefix: string;
@@ -41,17 +41,22 @@ export interface MetadataSpelling {
 }
 
 /**
- * Returns the notation to use, given the values of `-prefix`: `ACME` replaces `SERVICE`, and `com.acme.service`
- * replaces `disco.service`. With `compat`, only single ports are supported, and only `SERVICE_` unless `-prefix` is
- * given, as in the original registrator. Throws `OPTION_INVALID`.
+ * Returns the notation to use, given the values of `-prefix`. A value such as `ACME` replaces `SERVICE`, and one such
+ * as `com.acme.service` replaces `disco.service`.
+ *
+ * With `compat`, as in the original registrator, a key can refer only to a single port, and `disco.service` labels are
+ * not read. Throws `OPTION_INVALID`.
  */
 export function metadataSpelling(prefixes: readonly string[], compat: boolean): MetadataSpelling {
 	let prefix = "SERVICE_";
 	let labelPrefix = compat ? "" : "disco.service.";
 
 	for (const given of prefixes) {
-		if (/^[A-Za-z][A-Za-z0-9-]*(\.[A-Za-z0-9-]+)+$/.test(given)) labelPrefix = `${given}.`;
-		else if (/^[A-Za-z][A-Za-z0-9]*(_[A-Za-z0-9]+)*_?$/.test(given)) prefix = given.endsWith("_") ? given : `${given}_`;
+		const isLabelPrefix = /^[A-Za-z][A-Za-z0-9-]*(\.[A-Za-z0-9-]+)+$/.test(given);
+		const isVariablePrefix = /^[A-Za-z][A-Za-z0-9]*(_[A-Za-z0-9]+)*_?$/.test(given);
+
+		if (isLabelPrefix) labelPrefix = `${given}.`;
+		else if (isVariablePrefix) prefix = given.endsWith("_") ? given : `${given}_`;
 		else {
 			throw new DiscoError(
 				"OPTION_INVALID",
@@ -64,8 +69,13 @@ export function metadataSpelling(prefixes: readonly string[], compat: boolean): 
 }
 
 /**
- * How specifically a key refers to a port. A more specific key overrides a less specific one, and on a tie the later
- * key wins.
+ * How specifically a key refers to a port. A higher value overrides a lower one, and on a tie the later key wins.
+ *
+ * - 0: no port (`SERVICE_NAME`)
+ * - 1: several ports (`SERVICE_53,54_NAME`)
+ * - 2: several ports and a protocol (`SERVICE_53,54_UDP_NAME`)
+ * - 3: one port (`SERVICE_53_NAME`)
+ * - 4: one port and a protocol (`SERVICE_53_UDP_NAME`)
  */
 type Specificity = 0 | 1 | 2 | 3 | 4;
 
@@ -76,7 +86,7 @@ interface PortReference {
 	readonly protocol: string;
 }
 
-/** A variable or label that starts with the prefix. */
+/** A `SERVICE_*` variable or label, as the user wrote it. */
 export interface WrittenSetting {
 	/** Its name as a variable, for messages: `SERVICE_80_NAME`. */
 	readonly variable: string;
@@ -91,14 +101,14 @@ export interface WrittenSetting {
 	readonly isLabel: boolean;
 }
 
-/** The variables and labels of one container that start with the prefix. They are parsed once, in the constructor. */
+/** The `SERVICE_*` variables and labels of one container. They are parsed once, in the constructor. */
 export class ContainerMetadata {
 	readonly spelling: MetadataSpelling;
 	/** All settings, ordered so that later ones override earlier ones. */
 	readonly written: readonly WrittenSetting[];
 	/**
-	 * The text after the prefix of each variable that has no `=`. Docker keeps such an entry if the variable was not set
-	 * in the shell, or if a Compose list contained `NAME:value`.
+	 * The names, without the prefix, of the variables that have no `=`. Docker keeps such an entry if the variable was
+	 * not set in the shell, or if a Compose list contained `NAME:value` instead of `NAME=value`.
 	 */
 	readonly withoutValue: readonly string[];
 	/** The keys that were set without a port. */
@@ -118,8 +128,8 @@ export class ContainerMetadata {
 	}
 
 	/**
-	 * Returns the metadata of a port. From highest to lowest precedence, a key can specify the port with its protocol,
-	 * the port alone, several ports, or no port. On a tie, a label overrides a variable, even if the label comes from the
+	 * Returns the metadata of a port. If several settings have the same key, the one that refers to the port most
+	 * specifically wins (see `Specificity`). On a tie, a label overrides a variable, even if the label comes from the
 	 * image.
 	 */
 	forPort(innerPort: number, protocol = "tcp"): Metadata {
@@ -134,8 +144,8 @@ export class ContainerMetadata {
 	}
 
 	/**
-	 * Returns the TCP ports that the wanted keys list individually. Ranges are ignored, because most ports in a range do
-	 * not exist.
+	 * Returns the TCP ports that are listed individually in the settings whose key passes `includesKey`. Ranges are
+	 * ignored, because a container usually listens on few of the ports in a range.
 	 */
 	namedPorts(isWanted: (key: string) => boolean): number[] {
 		return this.written.flatMap(({ key, ports = "", protocol = "tcp" }) => {
@@ -158,6 +168,7 @@ export class ContainerMetadata {
 			labelKeys: new Set<string>(),
 		};
 		for (const [name, { setting, specificity }] of winners) {
+			// `portSets` is false only with `-compat`, in which values are used exactly as written.
 			metadata.values.set(name, this.spelling.portSets ? cleanValue(name, setting.value) : setting.value);
 			if (specificity > 0) metadata.portSpecificKeys.add(name);
 			if (setting.isLabel) metadata.labelKeys.add(name);
@@ -245,7 +256,10 @@ function matchKeyToPort(
 	return { name: matchesPort ? name : undefined, specificity };
 }
 
-/** As in the original registrator, everything that Go's Atoi accepts as a number is a port, including a sign. */
+/**
+ * Matches a key that starts with one port. As in the original registrator, everything that Go's Atoi accepts as a
+ * number counts as a port, even if it has a sign.
+ */
 const compatPortKey = /^([+-]?\d{1,18})_(.*)$/s;
 /** Matches a key that starts with ports. The groups capture the ports, the protocol and the rest of the key. */
 const portsKey = /^(\d+(?:-\d+)?(?:,\d+(?:-\d+)?)*)_(?:(tcp|udp|sctp)_)?(.*)$/s;
@@ -276,5 +290,8 @@ export function serviceDrain(metadata: Metadata, drainMs: number): DrainResult {
 
 	const own = tryParseDurationMs(value);
 	if (own !== undefined && own >= 0) return { drainMs: own, warnings: [] };
-	return { drainMs, warnings: [`SERVICE_DRAIN: "${value}" is neither a duration such as 10s nor off; ignored`] };
+	return {
+		drainMs,
+		warnings: [`SERVICE_DRAIN is ignored, because "${value}" is invalid; expected a duration such as 10s, or off`],
+	};
 }

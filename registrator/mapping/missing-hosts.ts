@@ -5,7 +5,10 @@ import type { ServiceSource } from "./service-source.ts";
 const containersMax = 10_000;
 const namesMax = 64;
 
-/** Matches variables that declare a name or exempt it from a proxy, rather than connect to it. */
+/**
+ * Matches variables that define a name or exempt it from a proxy. The container does not connect to those names, so it
+ * need not resolve them.
+ */
 const declaration = /^(?:SERVICE_(?:[\d,-]+_)?(?:TCP_)?ROUTE|VIRTUAL_HOST|NO_PROXY$)/i;
 
 interface Mentions {
@@ -15,8 +18,9 @@ interface Mentions {
 }
 
 /**
- * Finds containers whose variables mention an internal name that they cannot resolve. The route for a name may appear
- * after the container has started.
+ * Finds containers whose variables mention an internal name (such as `db.internal`) that they cannot resolve, because
+ * it is missing from their `extra_hosts`. The mentions are remembered, because the route that defines a name may appear
+ * only after the container has started.
  */
 export class MissingHosts {
 	readonly #byId = new BoundedMap<string, Mentions>({ entriesMax: containersMax });
@@ -32,8 +36,9 @@ export class MissingHosts {
 	}
 
 	/**
-	 * Returns the warnings about running containers that have not been returned before. A warning reveals no part of a
-	 * variable's value other than a name from `readKnown`.
+	 * Returns the warnings about running containers that have not been returned before. `readKnown` returns the internal
+	 * names that have routes. Only those names are reported, so a warning never reveals any other part of a variable's
+	 * value, which may be secret.
 	 */
 	async newWarnings(
 		runningIds: readonly string[],

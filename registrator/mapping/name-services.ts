@@ -7,7 +7,7 @@ import type { ResolvedPort } from "./resolve-addresses.ts";
 export interface NamedPort extends ResolvedPort {
 	readonly id: string;
 	readonly name: string;
-	/** The tag that distinguishes the service from a TCP service. */
+	/** The tag that marks a service as not using TCP: `udp` or `sctp`. */
 	readonly protocolTag: string | undefined;
 }
 
@@ -31,7 +31,8 @@ function nameService(resolved: ResolvedPort, container: Container, { owner, comp
 	const name = givenName ?? (isRouted ? routes?.name : undefined) ?? nameFromImage(container.image, compat);
 	const id = metadataValue(metadata, "id") ?? serviceId(owner, container.name, port.innerPort, port.protocol);
 
-	// In the original registrator, even an empty name for the port counts as set, so the image's name gets no suffix.
+	// A name that was set for this specific port gets no port suffix. In the original registrator this holds even if that
+	// name is empty, in which case the image's name is used without a suffix.
 	const hasOwnName = (compat || givenName !== undefined) && metadata.portSpecificKeys.has("name");
 	const suffix = needsSuffix && !hasOwnName ? `-${port.innerPort}` : "";
 
@@ -53,11 +54,11 @@ function nameService(resolved: ResolvedPort, container: Container, { owner, comp
 }
 
 /**
- * Changes an ID that several ports share, because the registry keeps only one service per ID.
+ * Makes an ID unique that several ports share, because the registry keeps only one service per ID. There are two cases:
  *
- * A general `SERVICE_ID` applies to all ports, so the port is appended to it, followed by the protocol if that is not
- * TCP. Without `SERVICE_ID`, only SCTP and TCP services on the same port share an ID. Only in that case does the SCTP
- * service get the suffix `:sctp` and the tag `sctp`.
+ * - A `SERVICE_ID` applies to several ports. The port is appended, followed by the protocol if that is not TCP.
+ * - An SCTP and a TCP service have the same port, and therefore the same default ID. The SCTP service gets the suffix
+ *   `:sctp` and the tag `sctp`.
  */
 function withUniqueId(named: NamedPort): NamedPort {
 	const { innerPort, protocol } = named.port;

@@ -19,12 +19,17 @@ export function serviceId(owner: string, container: string, innerPort: number, p
 
 /**
  * Extracts the container name from a service ID. Returns undefined unless the ID belongs to this owner. With `compat`,
- * the name must also be valid in Docker; other sources allow more names.
+ * the name must also be a valid Docker container name. Otherwise any name is accepted, because services can also come
+ * from files or systemd units.
  */
 export function parseOwnContainerName(owner: string, id: string, compat: boolean): string | undefined {
 	if (!id.startsWith(`${owner}:`)) return undefined;
+
 	const name = /^([^:]+):\d+(?::udp|:sctp)?$/.exec(id.slice(owner.length + 1))?.[1];
-	return name === undefined || (compat && !/^[a-zA-Z0-9][a-zA-Z0-9_.-]+$/.test(name)) ? undefined : name;
+	if (name === undefined || !compat) return name;
+
+	const isValidDockerName = /^[a-zA-Z0-9][a-zA-Z0-9_.-]+$/.test(name);
+	return isValidDockerName ? name : undefined;
 }
 
 /**

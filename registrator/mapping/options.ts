@@ -10,7 +10,10 @@ export interface MappingOptions extends AddressOptions, RouteOptions {
 	readonly spelling: MetadataSpelling;
 	/** Whether to register only services that have a name or a route in their metadata (`-explicit`). */
 	readonly explicit: boolean;
-	/** Whether balancers can reach unpublished ports through the mTLS link. If so, those ports are registered too. */
+	/**
+	 * Whether balancers can reach unpublished ports through the mTLS link between machines. If so, those ports are
+	 * registered too.
+	 */
 	readonly hasLink?: boolean;
 	/** The drain time of services without `SERVICE_DRAIN` (`-drain`). 0 disables draining. */
 	readonly drainMs: number;
@@ -20,8 +23,9 @@ export interface MappingOptions extends AddressOptions, RouteOptions {
 }
 
 /**
- * Returns the options that apply to one container. In a user-mode network, only published ports can be reached.
- * Registering an inner port without an address would send clients to whichever program uses that port on the machine.
+ * Returns the options that apply to one container. A container in a user-mode network (rootless Podman) has no
+ * reachable address of its own, so only its published ports are registered, even with `-internal`. Its inner ports
+ * would be registered without an address, which would send clients to whichever program uses that port on the machine.
  */
 export function optionsForContainer(container: Container, options: MappingOptions): MappingOptions {
 	return hasUserModeNetwork(container) && !options.compat ? { ...options, internal: false, hasLink: false } : options;

@@ -2,6 +2,7 @@ import type { Container, PortBinding } from "../docker/container.ts";
 
 /** A port of a container that can become a service. */
 export interface ServicePort {
+	/** The port inside the container. */
 	readonly innerPort: number;
 	/** `tcp`, `udp` or `sctp`. */
 	readonly protocol: string;
@@ -12,8 +13,8 @@ export interface ServicePort {
 /**
  * Returns all exposed and published ports, sorted by number and protocol.
  *
- * In the host's network, an exposed port is a port of the host. A container without a network, or in another
- * container's network, cannot publish ports, so its exposed ports are also used as they are.
+ * A container cannot publish ports if it uses the host's network, another container's network, or no network. Each of
+ * its exposed ports is then treated as if it were published under the same number.
  *
  * If a port has several bindings, the choice is deterministic: IPv4 before IPv6, then the lowest port. With `compat`,
  * the first binding in Docker's order is used, as in the original registrator.
@@ -25,7 +26,8 @@ export function servicePorts(container: Container, compat: boolean): ServicePort
 
 /** Returns the numbers of the exposed and published TCP ports, sorted. */
 export function tcpPorts(container: Container): number[] {
-	return servicePorts(container, false).flatMap(({ innerPort, protocol }) => (protocol === "tcp" ? [innerPort] : []));
+	const compat = false;
+	return servicePorts(container, compat).flatMap(({ innerPort, protocol }) => (protocol === "tcp" ? [innerPort] : []));
 }
 
 /** Returns whether ports cannot be published in this network mode: `host`, `none` or `container:X`. */

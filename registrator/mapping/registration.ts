@@ -13,8 +13,8 @@ export interface WantedService {
 	/** IPv6 address and port, in addition to an IPv4 `address`. */
 	readonly ipv6?: { readonly address: string; readonly port: number };
 	/**
-	 * The address and port at which the service is reached from its own machine, if these must not appear in the
-	 * registry.
+	 * The container's own address and port, at which the balancer on the same machine reaches the service. Set only if
+	 * they are kept out of the registry, because other machines cannot use them.
 	 */
 	readonly local?: { readonly address: string; readonly port: number };
 	readonly check?: AgentCheckRegistration;
@@ -24,6 +24,7 @@ export interface WantedService {
 	readonly tagOverride?: true;
 	/** How long the service drains after its container receives the stop signal. 0 disables draining. */
 	readonly drainMs: number;
+	/** The port inside the container, which differs from `port` if the service is reached through a published port. */
 	readonly innerPort: number;
 	/** The host name inside the container. */
 	readonly containerHostName: string;

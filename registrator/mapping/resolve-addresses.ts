@@ -15,6 +15,7 @@ export interface ResolvedPort extends SelectedPort {
 	readonly warnings: readonly string[];
 }
 
+/** The reason why a port does not get a service. */
 interface Refusal {
 	readonly refusal: string;
 }
@@ -36,8 +37,8 @@ export function resolveAddresses(
 }
 
 /**
- * Rejects a port that has opted out. With `-explicit`, also rejects a port that has no name, route or
- * `SERVICE_REGISTER`.
+ * Rejects a port that has opted out of registration. With `-explicit`, also rejects a port that has not opted in with a
+ * name, a route or `SERVICE_REGISTER`.
  */
 function rejectUnwanted(
 	{ metadata, isRouted }: SelectedPort,
@@ -83,11 +84,14 @@ function resolveAddress(
 
 /** Returns whether a service has no usable published port, so that it gets the container's own address. */
 function needsOwnAddress({ port, isRouted }: SelectedPort, { hasLink, ip }: MappingOptions): boolean {
+	// Port 0 stands for a service without a port (`SERVICE_REGISTER=ip`).
 	if (port.innerPort === 0) return true;
+	// With the mTLS link, a route does not use a published port that other machines cannot reach.
 	if (isRouted && hasLink) return publishingProblem(port, ip) !== undefined;
 	return (isRouted || hasLink === true) && port.binding === undefined;
 }
 
+/** Returns why clients probably cannot use an address, as a clause that can follow the address in a warning. */
 function findAddressProblem(
 	{ address }: Endpoint,
 	{ network, isRouted }: SelectedPort,
@@ -95,7 +99,9 @@ function findAddressProblem(
 	options: MappingOptions,
 ): string | undefined {
 	const hasIp = options.ip !== "";
-	if (isLoopback(address) && !options.localOnly && !(isRouted && hasIp)) return "which other machines cannot reach";
+	// For a routed service, a loopback address from `-ip` is assumed to be meant for a balancer on this machine.
+	const isLoopbackAcceptable = options.localOnly || (isRouted && hasIp);
+	if (isLoopback(address) && !isLoopbackAcceptable) return "which other machines cannot reach";
 
 	const usesHostAddress = networkMode === "host" || (!options.internal && network === undefined);
 	const isGuess = usesHostAddress && !hasIp && address === options.hostAddress;

@@ -2,8 +2,8 @@
 export type RouteMeta = ReadonlyMap<string, string>;
 
 /**
- * Returns whether a key belongs to a route. This includes misspelt keys such as `route.allow`, because they may be
- * meant to protect one.
+ * Returns whether a key belongs to a route. This includes misspelt keys such as `route.allow`. They may be meant to
+ * protect a route, so they must not be mistaken for ordinary Meta.
  */
 export function isRouteKey(key: string): boolean {
 	return /^route(?![a-z0-9])/.test(key);

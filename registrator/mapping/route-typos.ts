@@ -1,4 +1,7 @@
-/** Finds typos that would otherwise silently leave a route unprotected. */
+/**
+ * Finds typos in route settings that would otherwise silently leave a route unprotected: a variable without a value
+ * (`SERVICE_ROUTE_AUTH:admins`), and an option without `ROUTE_` (`SERVICE_AUTH=admins`).
+ */
 import type { NearLabel } from "./labels/index.ts";
 import type { ContainerMetadata } from "./metadata.ts";
 import { unquote } from "./route-keys.ts";
@@ -20,11 +23,12 @@ const harmlessOption =
  * within the key the route number and the option.
  */
 const shortKey = /^(?:(\d[\d,-]*)_(?:tcp_)?)?((?:(\d+)_)?([a-z_]+))$/;
-/**
- * These patterns distinguish the value of a protecting option from that of an application's own variable, such as
- * `SERVICE_AUTH=http://auth:8080`.
- */
+/** Matches a list of names, but not a boolean, a number or a URL. */
 const nameList = /^(?!(?:true|false|none|on|off|yes|no|\d+)$)[\w., /-]+$/i;
+/**
+ * What the value of each option that restricts access looks like. This tells a mistyped option from an application's
+ * own variable with the same name, such as `SERVICE_AUTH=http://auth:8080`.
+ */
 const protectingValues = new Map([
 	["allow", /^(?:lan\b|tailscale|cloudflare|\d+\.\d|[\da-f]*:)/i],
 	["auth", nameList],
@@ -53,7 +57,7 @@ function variablesWithoutValue(metadata: ContainerMetadata): readonly NearLabel[
 		if (option === undefined) return [];
 		if (tail === "" && (option === "" || harmlessOption.test(option))) return [];
 
-		// A label may supply the missing value.
+		// The variable is not a mistake if a label sets the same key, because the label supplies the missing value.
 		const port = Number(ports) || undefined;
 		const route = number === undefined ? "route" : `route_${number}`;
 		const keysWithValue = port ? metadata.forPort(port).portSpecificKeys : metadata.generalKeys;

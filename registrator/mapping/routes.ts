@@ -33,7 +33,7 @@ export interface RouteOptions {
 	/** Other load balancers whose labels are translated (`-labels`). */
 	readonly dialects: readonly LabelDialect[];
 	readonly internal: boolean;
-	/** Set in disco-edge, where a container can be registered without a published port. */
+	/** Whether balancers can reach unpublished ports through the mTLS link between machines. Set only in disco-edge. */
 	readonly hasLink?: boolean;
 	readonly traefik?: TraefikSettings | undefined;
 	readonly neighbours?: Neighbours | undefined;
@@ -56,8 +56,8 @@ export interface ContainerRoutes {
 	 */
 	readonly ports: ReadonlyMap<number, PortRoutes> | undefined;
 	/**
-	 * The name of routed services that have no `SERVICE_NAME`. Undefined if no route has an address, so that a problem
-	 * alone never renames a service.
+	 * The name of routed services that have no `SERVICE_NAME`. Undefined if no route has an address, so that a service is
+	 * not renamed merely because of a mistyped route label.
 	 */
 	readonly name: string | undefined;
 	/** The network that translated labels prefer. */
@@ -67,7 +67,10 @@ export interface ContainerRoutes {
 	readonly warnings: readonly string[];
 }
 
-/** Reads the routes of a container from its own keys, or else from the labels of other load balancers. */
+/**
+ * Reads the routes of a container from its `SERVICE_ROUTE*` settings or, if it has none, from the labels of other load
+ * balancers. A route's "problem" is an error that disables it; mistyped labels also cause one.
+ */
 export function containerRoutes(
 	container: Container,
 	metadata: ContainerMetadata,
@@ -93,9 +96,11 @@ export function containerRoutes(
 		const isEmpty = hasEmptyRoute(metadata);
 		if (isEmpty) warnings.push(emptyRouteWarning);
 
+		// If a mistake explains why there is no route, publish it, so that `disco routes` can show it.
 		const misspelt = nearMisses.find(({ addresses }) => addresses !== undefined);
-		const mistake =
-			misspelt ?? (isEmpty && options.hasLink ? { problem: emptyRouteWarning, port: undefined } : undefined);
+		const emptyRoute = isEmpty && options.hasLink ? { problem: emptyRouteWarning, port: undefined } : undefined;
+		const mistake = misspelt ?? emptyRoute;
+
 		const ports = translated.size > 0 ? translated : mistake && problemWithoutAddress(container, mistake);
 		return { ports, name: undefined, replaces: () => false, warnings };
 	}
@@ -152,8 +157,8 @@ function ownRoutes(container: Container, metadata: ContainerMetadata): ReadonlyM
 
 function readRouteMeta(metadata: ContainerMetadata, innerPort: number): RouteMeta {
 	const { values } = metadata.forPort(innerPort);
-	// Only a header value may need its quotes. Empty quotes are still stripped, because they are meant to remove the
-	// header.
+	// Strip the quotes that Compose lists leave around values, except from header values, where they may be intended. An
+	// empty pair of quotes is stripped even there, because it is meant to remove the header.
 	const cleanValue = (key: string, value: string) =>
 		key.includes("_header_") && unquote(value) !== "" ? value : unquote(value);
 
@@ -163,7 +168,8 @@ function readRouteMeta(metadata: ContainerMetadata, innerPort: number): RouteMet
 }
 
 /**
- * Adds the container's own options to every translated route, because users cannot know how those routes are numbered.
+ * Adds the container's `SERVICE_ROUTE_*` options to every translated route. Users cannot address these routes
+ * individually, because they cannot know how the routes are numbered.
  */
 function withOptions(translated: RouteMeta, own: RouteMeta): RouteMeta {
 	const meta = new Map(translated);
@@ -172,6 +178,7 @@ function withOptions(translated: RouteMeta, own: RouteMeta): RouteMeta {
 			if (isAddressKey(key)) continue;
 
 			const target = key.replace(/^route/, prefix);
+			// These two options are lists, which are extended. All other options are replaced.
 			const previous = key === "route_use" || key === "route_except" ? meta.get(target) : undefined;
 			meta.set(target, previous === undefined ? value : `${previous},${value}`);
 		}
@@ -193,16 +200,18 @@ function findStrayOption(metadata: ContainerMetadata, routed: ReadonlySet<number
 }
 
 /**
- * Returns a service name that stays the same when the container is replaced, because a route stays with the first
- * service that claims it. Two Compose projects can use the same image, so Compose services are named after their
- * project instead.
+ * Returns a service name that stays the same when the container is replaced. This matters because a route belongs to
+ * the first service that claims it, so a replacement with another name would not get the route. The name is normally
+ * that of the image, but a Compose service is named `PROJECT-SERVICE`, because two projects can use the same image.
  */
 function stableName({ labels, image }: Container): string {
 	const [project, service, number] = ["project", "service", "container-number"].map(
 		(name) => labels[`com.docker.compose.${name}`],
 	);
-	// Images built by Compose also carry the first two labels, so the container number is required as well.
-	return project && service && number ? `${project}-${service}` : nameFromImage(image, false);
+	// A container inherits the project and service labels from an image that Compose built. Only the container number
+	// proves that Compose also started the container.
+	const compat = false;
+	return project && service && number ? `${project}-${service}` : nameFromImage(image, compat);
 }
 
 /** Returns why load balancers cannot reach a port that must be published at `address`, or undefined if they can. */

@@ -2,7 +2,7 @@ import { isSetting } from "./metadata.ts";
 
 type Pair = readonly [key: string, value: string];
 
-/** Longer names and values never become Meta, so only this many characters are searched. */
+/** Only this many characters of a name or value are searched for secrets, because longer ones never become Meta. */
 const searchedLengthMax = 512;
 
 /** Words that indicate a secret, even as part of a longer word such as `dbpassword`. */
@@ -23,14 +23,15 @@ const descriptiveSuffix =
 const descriptiveName =
 	/_(?:id|alg|audience|bits|count|days|field|format|header|host|hours|interval|issuer|limit|method|minutes|mode|ms|port|prefix|provider|rate|scopes?|seconds|server|service|size|store|type|version)$|(?:^|_)(?:max|min|num)_/;
 
-/** Names whose value is a secret if it has the form `user:password`. `AUTH=oidc` only names a method. */
+/** Names whose value is a secret only if it has the form `user:password`. For example, `AUTH=oidc` is harmless. */
 const loginName = /(?:^|_)(?:[a-z]*auth|logins?|users?|userpass|account)(?:_|$)/;
 const userAndPassword = /^[^\s:/]+:(?!\/\/|\d{1,5}(?:$|[/,]))\S+/;
-/** Coolify generates random secrets under these names. */
+/** The names of the random secrets that Coolify generates, such as `SERVICE_BASE64_APP`. */
 const generatedName = /^(?:real)?base64_|^hex_\d+_/;
 
+/** Values that contain a secret, whatever their name is. */
 const secretValues = [
-	// The options of curl and mysql.
+	// Passwords in the command-line options of curl and mysql.
 	/(?:^|\s)(?:-u|--user)[\s=]*["']?[^\s:]+:(?!\d+(?:\s|$))\S|\bmysql\w*\s(?:.*\s)?-p\S/,
 	// A URL with a password, or with a token as its user.
 	/:\/\/[^\s/:@]*:(?!\d+[/?#,;])\S+@|:\/\/[\w-]{20,}@/,
@@ -99,7 +100,7 @@ function hasSecretField(text: string): boolean {
 
 	return [...fields].some(({ 1: name = "", 2: value = "", index }) => {
 		const words = name.replaceAll(/(?<=[a-z])(?=[A-Z])/g, "_").toLowerCase();
-		// Outside a query string, these are ordinary words, as in `key=value`.
+		// These names indicate a secret only in a URL's query string. Elsewhere they are ordinary words, as in `key=value`.
 		if (/^(?:key|sig|signature)$/.test(words)) return value !== "" && /[?&]/.test(text[index - 1] ?? "");
 		return isSecretPair(words, value);
 	});

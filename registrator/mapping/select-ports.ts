@@ -50,11 +50,14 @@ export function selectPorts(container: Container, settings: Settings, options: M
 	const reachable = all.filter(
 		({ port, network, isRouted }) => options.internal || isRouted || (network ?? port.binding) !== undefined,
 	);
+	// `direct` ports are reached at a registered address, and `linked` ports only through the mTLS link.
 	const direct = reachable.length > 0 ? reachable : portlessCandidates(container, settings, options);
 	const linked = options.hasLink ? linkedCandidates(all, direct) : [];
 
-	// Service names must not change when a port is ignored, linked or implied, or when a new image of a routed service
-	// exposes another port. Ignored ports are therefore counted, and the other kinds are not.
+	// If a container has several services, their names get the port as a suffix. To keep names stable, the count must not
+	// change when a port is ignored, when one is added through the mTLS link or by a setting, or when a new image of a
+	// routed service exposes another port. So ignored ports are counted, linked and implied ports are not, and a routed
+	// service counts only the routed ports.
 	const isCounted = ({ port }: Candidate) => !implied.includes(port.innerPort);
 	const count = direct.filter(isCounted).length || all.filter(isCounted).length;
 	const usable = [...direct, ...linked].map((candidate) => {
@@ -78,8 +81,8 @@ function toCandidate(port: ServicePort, container: Container, settings: Settings
 }
 
 /**
- * Returns the TCP ports that exist only because `SERVICE_<port>_NAME` or `_REGISTER` mentions them. The host side of a
- * published port does not count, because nothing listens on that port inside the container.
+ * Returns the TCP ports that exist only because `SERVICE_<port>_NAME` or `SERVICE_<port>_REGISTER` mentions them. The
+ * host side of a published port does not count, because nothing listens on that port inside the container.
  */
 function impliedPorts(metadata: ContainerMetadata, known: readonly ServicePort[]): number[] {
 	const taken = new Set(known.flatMap(({ innerPort, binding }) => [innerPort, binding?.hostPort]));
@@ -106,10 +109,11 @@ function duplicatesOnlyPortName(
 	if (name === undefined || only?.protocol !== "tcp" || known.length > 1) return false;
 
 	const other = metadata.forPort(only.innerPort);
+	const compat = false;
 	return (
 		!other.portSpecificKeys.has("name") &&
 		metadataValue(other, "name") === name &&
-		findOptOut(other, false) === undefined
+		findOptOut(other, compat) === undefined
 	);
 }
 
@@ -121,8 +125,8 @@ function portlessCandidates(container: Container, settings: Settings, options: M
 }
 
 /**
- * Returns the unpublished ports that balancers reach through the mTLS link: those that have their own name, or all of
- * them if no port is published.
+ * Returns the unpublished ports that balancers reach through the mTLS link between machines. These are the ports that
+ * have a port-specific name, or all ports if none can be reached directly.
  */
 function linkedCandidates(all: readonly Candidate[], direct: readonly Candidate[]): readonly Candidate[] {
 	if (direct.length === 0) return all;

@@ -7,8 +7,9 @@ import { isSelected } from "./selection.ts";
 import { type MappingOptions, type MappingResult, servicesFromContainer } from "./services-from-container.ts";
 
 /**
- * Returns the services of a container. `peer` is the container whose network it uses, and `balancers` are the load
- * balancers that must be able to reach it.
+ * Returns the services of a container. `peer` is the container whose network it shares, if any. `balancers` are the
+ * load balancers that must be able to reach it. `neighbourhood` lets its Traefik labels refer to other containers on
+ * the same host.
  */
 export type ServiceSource = (
 	container: Container,
@@ -44,14 +45,16 @@ export function createServiceSource(tags: ForcedTags, options: MappingOptions): 
 		} catch (error) {
 			const message = `container ${container.name}: -tags: ${errorMessage(error)}`;
 			if (options.compat) throw new DiscoError("TAGS_FAILED", message, { cause: error });
-			warnings.push(
-				`${message}; registered ${rendered.has(container.id) ? "with its previous" : "without these"} tags`,
-			);
+			const outcome = rendered.has(container.id)
+				? "keeps its previous tags"
+				: "is registered without the tags from -tags";
+			warnings.push(`${message}; the container ${outcome}`);
 			incomplete = isDocumentFailure(error);
 		}
 
 		const map = (neighbours?: Neighbours) =>
 			servicesFromContainer(container, peer, rendered.get(container.id) ?? "", { ...options, neighbours });
+		// Traefik labels can refer to other containers, so those references are tracked.
 		const isNeighbour = options.dialects.includes("traefik") && isSelected(container, options.only, options.exclude);
 		const found = isNeighbour && neighbourhood !== undefined ? neighbourhood.visit(container, map) : map();
 

@@ -241,7 +241,7 @@ describe("the network through which a service is reached", () => {
 	const addresses = { back: "10.2.0.2", front: "10.1.0.2" };
 	const both: ContainerDraft = { published: one, networkMode: "front", addresses };
 	const warningNamesBoth =
-		"container web: registered in the network front, one of back, front; choose another with SERVICE_NETWORK or -network";
+		"container web: it is in several networks (back, front) and is registered with its address in front; choose another network with SERVICE_NETWORK or -network";
 	const cases: [string, ContainerDraft, Partial<MappingOptions>, string, string[]][] = [
 		["none named, published", both, {}, "192.0.2.1:8001", []],
 		["none named, internal: the one it was started with", both, { internal: true }, "10.1.0.2:80", [warningNamesBoth]],
@@ -345,7 +345,7 @@ describe("draining and health of a service", () => {
 		const { services, warnings } = of({ environment: { SERVICE_DRAIN: "soon" } });
 		expect(services[0]?.drainMs).toBe(10_000);
 		expect(warnings).toEqual([
-			'container web: SERVICE_DRAIN: "soon" is neither a duration such as 10s nor off; ignored',
+			'container web: SERVICE_DRAIN is ignored, because "soon" is invalid; expected a duration such as 10s, or off',
 		]);
 	});
 

@@ -24,10 +24,11 @@ export interface MappingResult {
 }
 
 /**
- * Returns the services of a container: one for each port that can be reached.
+ * Returns the services of a container: one for each port that can be reached. The steps are to parse its settings,
+ * select its ports, resolve their addresses, name the services, and add their tags, Meta and checks.
  *
- * `peer` is the container whose network it uses, if there is one. `forcedTags` is the text of `-tags`, already rendered
- * for this container. The behaviour is described in `test/conformance/registrator/README.md`.
+ * `peer` is the container whose network it shares, if any. `forcedTags` is the text of `-tags`, already rendered for
+ * this container. The behaviour is described in `test/conformance/registrator/README.md`.
  */
 export function servicesFromContainer(
 	container: Container,

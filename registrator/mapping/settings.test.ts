@@ -47,7 +47,10 @@ it.each<[Record<string, string>, RegExp]>([
 	[{ SERVICE_CHECK_HTTPS: "/", SERVICE_CHECK_HTTP_METHOD: "HEAD" }, /HTTP_METHOD is ignored/],
 	[{ SERVICE_CHECK_HTTP: "/", SERVICE_CHECK_TCP: "true" }, /CHECK_TCP is ignored/],
 	[{ SERVICE_CHECK_HTTP: "http://localhost/health" }, /only the path/],
-	[{ SERVICE_CHECK_HTTP: "/", SERVICE_CHECK_HEADER: '{"A": "b\\r\\nC: d"}' }, /HEADER is neither/],
+	[
+		{ SERVICE_CHECK_HTTP: "/", SERVICE_CHECK_HEADER: '{"A": "b\\r\\nC: d"}' },
+		/HEADER is ignored, because it is invalid/,
+	],
 ])("names the setting that has no effect in %j", (environment, warning) => {
 	expect(map({ environment, published }).warnings).toEqual([expect.stringMatching(warning)]);
 	expect(map({ environment: { ...environment, SERVICE_IGNORE: "true" }, published }).warnings).toEqual([]);

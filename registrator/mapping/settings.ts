@@ -9,7 +9,9 @@ export interface Settings {
 	readonly metadata: ContainerMetadata;
 	/** Undefined with `compat`. */
 	readonly routes: ContainerRoutes | undefined;
-	/** The container's exposed ports, and those at which imported Traefik settings expect forward auth. */
+	/**
+	 * The container's exposed ports, plus any at which the imported Traefik configuration expects a forward auth service.
+	 */
 	readonly exposedPorts: readonly string[];
 }
 
@@ -24,8 +26,8 @@ export function parseSettings(container: Container, options: MappingOptions): Se
 }
 
 /**
- * Returns the setting with which a port opts out of registration, if any. In the original registrator, any value of
- * `SERVICE_IGNORE` ignores the port, even `false`.
+ * If a port opts out of registration, returns a message that names the responsible setting. With `compat`, as in the
+ * original registrator, any value of `SERVICE_IGNORE` opts out, even `false`.
  */
 export function findOptOut(metadata: Metadata, compat: boolean): string | undefined {
 	const ignore = metadataValue(metadata, "ignore");

@@ -4,8 +4,8 @@ import type { ServiceSource } from "./service-source.ts";
 
 /**
  * Wraps a service source so that services which only this machine can reach are registered with the machine's address
- * and port 0. On another machine, the container's own address could belong to an unrelated container. Balancers reach
- * these services through the mTLS link.
+ * (`ip`) and port 0. Registering the container's own address would be dangerous, because on another machine it could
+ * belong to an unrelated container. Balancers reach these services through the mTLS link between machines instead.
  */
 export function withHiddenAddresses(
 	servicesOf: ServiceSource,
@@ -23,6 +23,7 @@ export function withHiddenAddresses(
 			return isOwn && port !== 0 ? { ...rest, address: ip, port: 0, local: { address, port } } : service;
 		});
 
+		// Without a route, no balancer forwards to such a service, so clients would find only the unusable port 0.
 		const unrouted = services.filter(
 			({ local, meta }) => local !== undefined && !hasAddress(new Map(Object.entries(meta))),
 		);

@@ -20,6 +20,7 @@ export function unusedSettings(metadata: ContainerMetadata, selection: PortSelec
 	});
 }
 
+/** Returns why a setting for specific ports applies to no service, as text that follows the setting's name. */
 function findPortProblem(
 	{ ports, variable, key }: WrittenSetting,
 	applies: (candidate: Candidate) => boolean,
@@ -43,6 +44,7 @@ function findPortProblem(
 	return `is ignored, because ${ports} is the host's port; use the container's port instead: ${suggestion}`;
 }
 
+/** Returns why a check setting is unknown or has no effect, as text that follows the setting's name. */
 function findCheckProblem({ key }: WrittenSetting, affected: readonly Candidate[]): string | undefined {
 	if (!checkKeys.includes(key)) {
 		const suggestion = nearest(key, checkKeys);

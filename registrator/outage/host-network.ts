@@ -3,8 +3,12 @@ import { closeSync, existsSync, openSync, readdirSync, readFileSync, readSync } 
 import { errorCode } from "../../lib/errors.ts";
 import { isBridged } from "../../lib/node/bridges.ts";
 
-/** The kernel's view of the containers in this process's network, which does not depend on Docker. */
+/**
+ * The kernel's view of the containers that are attached to this machine's network. It stays available while Docker is
+ * down.
+ */
 export interface HostNetwork {
+	/** Returns whether an address is in the subnet of one of this machine's bridges. */
 	isBridged(address: string): boolean;
 	/**
 	 * Returns the names of all interfaces. Each container on a bridge has its own interface, which disappears when the
@@ -20,9 +24,10 @@ export interface HostNetwork {
 }
 
 const interfacesDirectory = "/sys/class/net";
-/** The size of the kernel's `struct __fdb_entry`. */
+/** The size of the kernel's `struct __fdb_entry`, an entry in a bridge's forwarding table. */
 const entryBytes = 16;
 const discardPort = 9;
+/** The value of the state column in /proc/net/tcp for a listening socket. */
 const listenState = "0A";
 
 export const hostNetwork: HostNetwork = {
@@ -33,6 +38,7 @@ export const hostNetwork: HostNetwork = {
 	listeners() {
 		const byPort = new Map<number, string[]>();
 		for (const cells of ["/proc/net/tcp", "/proc/net/tcp6"].filter(existsSync).flatMap(listeningRows)) {
+			// Column 1 is the local `address:port` in hexadecimal, and column 9 is the inode.
 			const port = Number.parseInt(cells[1]?.split(":")[1] ?? "", 16);
 			byPort.set(port, [...(byPort.get(port) ?? []), cells[9] ?? ""]);
 		}
@@ -57,6 +63,10 @@ function forwardingEntries(bridge: string): (readonly [mac: string, port: string
 	}
 }
 
+/**
+ * Parses a bridge's binary forwarding table. Each entry has the MAC address in bytes 0 to 5, and the low and high bytes
+ * of the bridge port's number at offsets 6 and 12. `ports` maps these numbers to interface names.
+ */
 export function parseForwardingTable(table: Buffer, ports: ReadonlyMap<number, string>) {
 	const entries: (readonly [mac: string, port: string])[] = [];
 
@@ -69,8 +79,8 @@ export function parseForwardingTable(table: Buffer, ports: ReadonlyMap<number, s
 }
 
 /**
- * Sends an empty datagram to each address, to which the container's kernel replies with ARP or ICMP. If sending fails,
- * that address simply stays unseen.
+ * Sends an empty datagram to each address. The container's kernel replies with ARP or ICMP, from which the bridge
+ * learns its MAC address. Errors in sending are ignored; the bridge then simply does not learn that address.
  */
 async function probe(addresses: readonly string[]): Promise<void> {
 	const socket = createSocket("udp4");
@@ -93,6 +103,7 @@ function listeningRows(path: string): string[][] {
 			const length = readSync(file, buffer);
 			text += buffer.toString("latin1", 0, length);
 
+			// Skip the heading, and the last line, which may be incomplete.
 			const complete = text.split("\n").slice(1, -1);
 			const rows = complete.map((row) => row.trim().split(/ +/));
 			const listening = rows.filter((cells) => cells[3] === listenState);

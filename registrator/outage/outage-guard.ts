@@ -9,13 +9,14 @@ import type { HostNetwork } from "./host-network.ts";
 import { type Footprint, Outage } from "./outage.ts";
 
 /**
- * The polling interval, which is shorter than the time that Docker needs to remove a container and start another at the
- * same address.
+ * The polling interval. It is shorter than the time that Docker needs to remove a container and start another at the
+ * same address, so the old services are removed before the new container can receive their requests.
  */
 const pollMs = 50;
 /**
- * The poll counts at which containers that no bridge has seen yet are probed. A stale ARP entry is refreshed within
- * five seconds.
+ * The numbers of the polls at which containers are probed if no bridge has seen them yet. The last two come after 6 and
+ * 7 seconds, because the kernel can take five seconds to refresh a stale ARP entry, and until then a probe may not
+ * reach the container.
  */
 const probingPolls = new Set([0, 1, 2, 20, 120, 140]);
 
@@ -28,8 +29,10 @@ interface OutageGuardOptions {
 
 /**
  * Deregisters containers that stop while Docker is unreachable, because a new container may be given their addresses.
- * All other containers keep their services. The guard polls only from the end of the event stream until the next
- * listing.
+ * All other containers keep their services.
+ *
+ * The guard records each container's footprint (its addresses and ports). When Docker's event stream ends, it polls the
+ * kernel's network state for changes to those footprints, until the stream is open again and a listing has succeeded.
  */
 export class OutageGuard {
 	readonly #docker: Docker;
@@ -45,8 +48,8 @@ export class OutageGuard {
 	}
 
 	/**
-	 * Returns a wrapper around the Docker client that reports a lost container as destroyed. If the container is still
-	 * running, the next listing brings it back.
+	 * Returns a wrapper around the Docker client that emits a `destroy` event for each container that seems to have
+	 * stopped during an outage. If the container is in fact still running, the next listing registers it again.
 	 */
 	get docker(): Docker {
 		const docker = this.#docker;
@@ -54,11 +57,14 @@ export class OutageGuard {
 		return {
 			...docker,
 			list: async (options) => {
-				const [known, wasFollowing] = [[...this.#footprints.keys()], this.#isFollowing];
+				const known = [...this.#footprints.keys()];
+				const wasFollowing = this.#isFollowing;
 				const listing = await docker.list(options);
 
 				const running = new Set(listing.flatMap((each) => (each.running ? each.id : [])));
 				for (const id of known) if (!running.has(id)) this.#footprints.delete(id);
+				// The outage is over only if the stream was open throughout the listing, so that no change can have been
+				// missed.
 				if (wasFollowing && this.#isFollowing) this.#stopPolling();
 				return listing;
 			},
@@ -119,6 +125,7 @@ export class OutageGuard {
 		const outage = new Outage(this.#footprints, network);
 
 		for (let count = 0; !signal.aborted; count++) {
+			// Look for the containers' interfaces before each probe, and again in the next poll to see its effect.
 			const isProbing = probingPolls.has(count);
 			const unlocated = isProbing || probingPolls.has(count - 1) ? outage.locate() : [];
 			for (const id of outage.takeLost()) this.#reportLost(id, onEvent);

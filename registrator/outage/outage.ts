@@ -43,7 +43,8 @@ export class Outage {
 		const seen = this.#network.interfacesByMac();
 		for (const { mac } of wanted) {
 			const name = seen.get(mac);
-			// An interface created after the outage began belongs to a new container with the same MAC address.
+			// Ignore an interface that was created after the outage began. It belongs to a new container with the same MAC
+			// address.
 			if (name !== undefined && this.#interfaces.has(name)) this.#interfaceByMac.set(mac, name);
 		}
 		return unlocated().map(({ address }) => address);

@@ -27,8 +27,9 @@ interface ProtectedDocker {
 const reloadSignals = ["SIGHUP", "SIGUSR1", "SIGUSR2"] as const;
 
 /**
- * The last contact with each socket. It is kept at module level because disco-edge restarts its registrator after a
- * rollback, by which time the mounted socket may be dead.
+ * What was known when each Docker socket was last reachable, by path. It is kept at module level so that it survives
+ * when disco-edge restarts its registrator after a rollback. By then the mounted socket may be dead, and the
+ * information could not be read again.
  */
 const contacts = new Map<string | undefined, LastContact>();
 
@@ -39,8 +40,9 @@ function getLastContact(socketPath: string | undefined): LastContact {
 	const contact = emptyLastContact();
 	contacts.set(socketPath, contact);
 
-	// While the socket is dead, the event for `docker kill` is missed, so listen for the signals directly. This changes
-	// nothing else, because PID 1 ignores these signals even without a listener.
+	// After `docker kill`, Docker may not restart this container, so we must not exit in order to be restarted. While the
+	// socket is dead we miss that event, so listen for the signals directly. Adding listeners has no side effect, because
+	// PID 1 ignores these signals anyway.
 	for (const signal of process.pid === 1 ? reloadSignals : []) {
 		process.on(signal, () => {
 			contact.wasSignalled = true;
@@ -49,7 +51,11 @@ function getLastContact(socketPath: string | undefined): LastContact {
 	return contact;
 }
 
-/** Adds recovery from a replaced socket and the guard against stale addresses, each only where it can work. */
+/**
+ * Wraps a Docker client with two protections against outages. `ReplacedSocket` restarts this container when Docker's
+ * socket has been replaced, and applies only if the socket is mounted as a file. `OutageGuard` deregisters containers
+ * that stop during an outage, and applies only if they run on this machine.
+ */
 export function protectFromOutages(plain: Docker, options: ProtectionOptions): ProtectedDocker {
 	const mount = options.socketPath === undefined ? undefined : findSocketMount(options.socketPath);
 	const docker =

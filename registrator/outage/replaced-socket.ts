@@ -6,8 +6,8 @@ import type { Docker } from "../docker/docker.ts";
 import type { DaemonListeners, SocketMount } from "./socket-mount.ts";
 
 /**
- * A daemon counts as started once its sockets have been listening for this long. Upgrades often restart it twice, and a
- * daemon that stops again cannot start this container.
+ * A daemon counts as started once its sockets have been listening for this long. Upgrades often restart the daemon
+ * twice, and if this container exited just before the second stop, Docker could not restart it.
  */
 const settleMs = 10_000;
 /** Replaces `settleMs` for an engine that has no socket to signal that it has finished starting. */
@@ -37,11 +37,12 @@ interface ReplacedSocketOptions {
 }
 
 /**
- * Detects that Docker has restarted with live-restore, and restarts this container to reach it again.
+ * Detects that Docker has restarted with live-restore (which keeps containers running), and restarts this container in
+ * order to reach Docker again.
  *
  * The restarted daemon has a new socket, which is mounted only when this container starts again. The process exits only
- * if it knows that the daemon is running again and that a restart policy applies. A process that has never reached
- * Docker does not know its policy, so a restart that did not help is not repeated.
+ * if it knows that the daemon is running again and that a restart policy applies. This cannot cause a restart loop: a
+ * process that has never reached Docker does not know its restart policy, and so never exits.
  */
 export class ReplacedSocket {
 	readonly #docker: Docker;
@@ -125,12 +126,14 @@ export class ReplacedSocket {
 		const { mount, lastContact, clock } = this.#options;
 		const [before, now] = [lastContact.listeners, mount.listeners()];
 
+		// A socket with an inode that we have not seen before belongs to a new daemon.
 		const known = new Set([...before.api, ...before.controller].map(({ inode }) => inode));
 		const api = now.api.find(({ path, inode }) => !known.has(inode) && before.api.some((each) => each.path === path));
 		const controller = now.controller.find(({ inode }) => !known.has(inode));
 
-		// The API socket alone proves nothing: it listens while the daemon is still starting, and under systemd even when
-		// no daemon is running.
+		// The API socket alone does not prove that the daemon is ready: it listens while the daemon is still starting, and
+		// under systemd even when no daemon is running. So also wait for the network controller's socket, if this engine
+		// has one.
 		const needsController = before.controller.length > 0;
 		if (api === undefined || (needsController && controller === undefined)) return false;
 

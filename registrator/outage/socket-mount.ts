@@ -12,7 +12,7 @@ export interface SocketMount {
 }
 
 export interface DaemonListeners {
-	/** The sockets that have the same name as the mounted file has on the host. */
+	/** The API sockets, which are recognized by having the same file name as the mounted socket has on the host. */
 	readonly api: readonly SocketListener[];
 	/** The sockets of dockerd's network controller, which starts after the daemon has restored its containers. */
 	readonly controller: readonly SocketListener[];
@@ -37,9 +37,11 @@ export function findSocketMount(path: string): SocketMount | undefined {
 	const containerId = containerIdIn(mountInfo);
 	const mountPoint = realpathSync(path);
 	const mounts = mountInfo.split("\n").map((row) => row.split(" "));
+	// In mountinfo, column 4 is the mount point, and column 3 is the mounted file's path in its source file system.
 	const source = mounts.findLast((cells) => cells[4] === mountPoint)?.[3];
 	if (containerId === undefined || source === undefined) return undefined;
 
+	// The kernel appends `//deleted` to the path of a file that no longer exists.
 	const name = basename(source.replace(/\/\/deleted$/, ""));
 	return {
 		containerId,
@@ -48,6 +50,9 @@ export function findSocketMount(path: string): SocketMount | undefined {
 	};
 }
 
+/**
+ * Finds the daemon's listening sockets in `table`, the content of /proc/net/unix. `name` is the API socket's file name.
+ */
 export function parseDaemonListeners(name: string, table: string): DaemonListeners {
 	const all = table.split("\n").flatMap((row) => {
 		const { 3: flags, 6: inode = "", 7: path = "" } = row.split(/ +/);

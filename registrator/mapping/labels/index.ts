@@ -12,6 +12,7 @@ export { metaByPort, type Neighbours, type TraefikSettings, type TranslatedCheck
 
 const translators = { "nginx-proxy": nginxProxyRoutes, traefik: traefikRoutes } as const;
 
+/** A load balancer whose labels can be translated. */
 export type LabelDialect = keyof typeof translators;
 
 /** Parses the value of `-labels`. Throws `OPTION_INVALID`. */
@@ -20,7 +21,7 @@ export function parseDialects(text: string): readonly LabelDialect[] {
 	return [...new Set(names)].flatMap((name) => {
 		if (name === "") return [];
 		if (Object.hasOwn(translators, name)) return [name as LabelDialect];
-		throw new DiscoError("OPTION_INVALID", `-labels: "${name}" is neither nginx-proxy nor traefik`);
+		throw new DiscoError("OPTION_INVALID", `-labels: invalid value "${name}"; expected nginx-proxy or traefik`);
 	});
 }
 
@@ -36,7 +37,10 @@ export function translateLabels(
 	const translations = dialects.map((dialect) => translators[dialect](container, context));
 	const all = translations.filter(({ routes }) => routes.length > 0);
 	const withAddresses = all.filter(({ routes }) => routes.some(({ addresses }) => addresses.length > 0));
-	const chosen = withAddresses[0] ?? all[0] ?? { routes: [], notes: translations.flatMap(({ notes }) => notes ?? []) };
+
+	// Prefer a dialect that defines addresses over one whose routes only report a problem.
+	const preferred = withAddresses[0] ?? all[0];
+	const chosen = preferred ?? { routes: [], notes: translations.flatMap(({ notes }) => notes ?? []) };
 
 	const problem = "the container has both nginx-proxy and Traefik labels; remove one of the two, or set SERVICE_ROUTE";
 	if (withAddresses.length > 1) return { ...chosen, routes: chosen.routes.map((route) => ({ ...route, problem })) };

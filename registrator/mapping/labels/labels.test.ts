@@ -19,7 +19,7 @@ const problem = (text: string) => expect.stringContaining(text);
 
 test("labels are translated only on request", () => {
 	expect(map({ environment: { VIRTUAL_HOST: "a.test" } }, "").services).toEqual([]);
-	expect(() => parseDialects("caddy")).toThrow('"caddy" is neither nginx-proxy nor traefik');
+	expect(() => parseDialects("caddy")).toThrow('invalid value "caddy"; expected nginx-proxy or traefik');
 });
 
 test("notes where a login and a changed path stand between the sets", () => {
@@ -279,7 +279,10 @@ describe("Traefik", () => {
 			uses({ "ratelimit.average": "100", "ratelimit.period": "1m", "ratelimit.burst": "50" }),
 			{ ...plain, route_limit: "50/30s", warning_route: problem("burst") },
 		],
-		[uses({ "ratelimit.average": "100" }), { ...plain, route_limit: "100/1s", warning_route: problem("default is 1") }],
+		[
+			uses({ "ratelimit.average": "100" }),
+			{ ...plain, route_limit: "100/1s", warning_route: problem("default burst is 1") },
+		],
 		[
 			uses({ "ratelimit.average": "100", "ratelimit.burst": "50" }),
 			{ ...plain, route_limit: "50/1s", warning_route: problem("burst") },
@@ -339,7 +342,7 @@ describe("Traefik", () => {
 		["HostRegexp(`^.+\\.test$`)", "", { route_problem: problem("HostRegexp") }],
 		["HostRegexp(`^.+\\.example$`)", "", {}],
 		["HostRegexp(`^a\\.test$|x\\.example$`)", "", { route_problem: problem("HostRegexp") }],
-		["Host(`*.test`)", "", { route_problem: problem("the router b") }],
+		["Host(`*.test`)", "", { route_problem: problem("router b may reject or redirect") }],
 		["Host(`a.test`) && PathPrefix(`/admin`)", "", { route_except: "/admin" }],
 		["Host(`a.test`) && PathPrefix(`/admin/`)", "", {}],
 		["Host(`a.test`) && PathPrefix(`/a$b`)", "", { route_except: "/a" }],
@@ -373,7 +376,7 @@ describe("Traefik", () => {
 
 	test("the stricter of two routers with one address serves it", () => {
 		const [meta] = metaOf(strict("Host(`a.test`)", "1"));
-		expect(meta).toEqual({ ...plain, route_use: "sso", warning_route: problem("b is stricter") });
+		expect(meta).toEqual({ ...plain, route_use: "sso", warning_route: problem("b has a protection that a lacks") });
 	});
 
 	test("a router that cannot be translated does not close the address of a stricter one", () => {

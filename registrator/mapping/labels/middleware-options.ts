@@ -1,10 +1,15 @@
 /**
  * Functions that translate Traefik middleware labels into route options. The middleware rows in table.ts refer to them.
+ * Each returns undefined if the label cannot be translated, and no options if the label has no effect.
  */
 import { tryParseDurationMs } from "../../../lib/duration.ts";
 import type { MiddlewareLabel } from "./rows.ts";
 import { isTrue, type Options, type Settings, splitList } from "./translation.ts";
 
+/**
+ * Translates `stripPrefix` into `rewrite` if it strips exactly the paths in the router's rule, and otherwise into
+ * `strip`.
+ */
 export function translateStripPrefix({ value, paths }: MiddlewareLabel): Options | undefined {
 	const prefixes = splitList(value).map((prefix) => prefix.replace(/\/$/, ""));
 	const strips = (path: string) => prefixes.find((prefix) => path.startsWith(prefix)) === path.replace(/\/$/, "");
@@ -12,6 +17,7 @@ export function translateStripPrefix({ value, paths }: MiddlewareLabel): Options
 	return prefixes.length > 0 && prefixes.every(isPlainPath) ? { strip: prefixes.join(",") } : undefined;
 }
 
+/** Translates `addPrefix` into `rewrite`, which is possible only if the router's rule has a single path. */
 export function translateAddPrefix({ value, paths }: MiddlewareLabel): Options | undefined {
 	const [path, ...others] = new Set(paths);
 	const prefix = value.replace(/\/$/, "");
@@ -27,9 +33,11 @@ export function translateRateLimit({ settings }: MiddlewareLabel): Options {
 	if (average === "0") return {};
 
 	const periodText = /^\d+$/.test(period) ? `${period}s` : period;
-	// A small burst is preserved by using a shorter period with the same rate, but the period of a limit is at least one
-	// second. Rounding up to a second may halve the rate. An even lower rate would reject ordinary clients, so in that
-	// case the burst is ignored.
+	// A `limit` has no separate burst: a client may send all requests of a period together. To keep a smaller burst, use
+	// a shorter period with the same rate, so that 100 per minute with a burst of 50 becomes 50/30s.
+	//
+	// The period is rounded up to whole seconds, which lowers the rate. If the period is less than half a second, that
+	// would more than halve the rate and reject ordinary clients, so the burst is ignored instead.
 	const burst = Number(settings.get("ratelimit.burst"));
 	const seconds = ((tryParseDurationMs(periodText) ?? 0) * burst) / Number(average) / 1000;
 	const keepsBurst = burst < Number(average) && seconds >= 0.5;
@@ -66,7 +74,8 @@ export function translateCustomHeader({ key, value }: MiddlewareLabel): Options 
 	const [, side, name] = /^headers\.custom(request|response)headers\.([a-z0-9-]+)$/.exec(key) ?? [];
 	if (name === undefined) return undefined;
 
-	// Many setups add these headers for WebSockets, which work without them here.
+	// Many setups add these headers to enable WebSockets. Our balancer supports WebSockets without them, so they are
+	// dropped.
 	if (side === "request" && /^(?:connection|upgrade)$/.test(name) && value !== "") return {};
 	return { [`${side === "request" ? "request_" : ""}header_${name.replaceAll("-", "_")}`]: value };
 }
@@ -92,8 +101,8 @@ export function translateCors({ settings }: MiddlewareLabel): Options {
 }
 
 /**
- * Returns the translator for a header that `label` turns on with `defaultValue`. The optional `custom` label supplies a
- * different value.
+ * Returns the translator for the header `name`. The boolean label `label` sets the header to `defaultValue`, and the
+ * optional label `customLabel` sets it to any other value.
  */
 export function toggledHeader(name: string, defaultValue: string, label: string, custom = "") {
 	return ({ settings }: MiddlewareLabel) =>

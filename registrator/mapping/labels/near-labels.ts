@@ -1,4 +1,7 @@
-/** Finds variables and labels that look like misspelt route labels, such as `SERVICE_5000_ROUTE2`. */
+/**
+ * Finds "near labels": variables and labels that look like misspelt route labels, such as `SERVICE_5000_ROUTE2`.
+ * Ignoring one could leave a route unprotected, so the routes that it may have been meant for are disabled.
+ */
 import { nearest } from "../../../lib/text/nearest.ts";
 import type { Container } from "../../docker/container.ts";
 import type { MetadataSpelling } from "../metadata.ts";
@@ -8,7 +11,7 @@ import { displayName } from "./rows.ts";
 export interface NearLabel {
 	/** A message with the variable's name and its correct spelling. */
 	readonly problem: string;
-	/** The key under which it would otherwise become Meta, if it has the right prefix. */
+	/** The key under which it would end up in Meta if it were not detected. Undefined if its prefix is misspelt too. */
 	readonly metaKey: string | undefined;
 	readonly port: number | undefined;
 	/** The key of the route that its number refers to, such as `route_2`. */
@@ -17,7 +20,9 @@ export interface NearLabel {
 	readonly addresses: string | undefined;
 }
 
-/** Names with a higher number are ordinary words, such as `route53`. */
+/**
+ * The highest number that is read as a route number. A name with a higher one, such as `route53`, is an ordinary word.
+ */
 const routeNumberMax = 49;
 const nameLengthMax = 200;
 const protectingOptions = ["allow", "auth", "forward_auth", "limit", "use"];
@@ -34,8 +39,8 @@ const knownOptions = [
 	"hold",
 ];
 /**
- * Matches a name whose separators have been removed. The groups capture the prefix, the port, the route number and the
- * option.
+ * Matches a route label, including common misspellings of "route", after its separators have been removed. The groups
+ * capture the prefix, the port, the route number and the option.
  */
 const squashedName = /^([a-z]*?)(\d*)(?:tcp|udp)?(?:routes?|rout|roue|rote|rute|rotue|ruote|roote)(\d*)([a-z0-9]*)$/;
 const addressPattern = /^(?:(?:https?|tls|tcp):\/\/.|(?:\*\.)?[\w-]+(?:\.[\w-]+)+(?:\/|$))/i;
@@ -52,6 +57,7 @@ export function findNearLabels(container: Container, spelling: MetadataSpelling)
 		prefixes: [prefix, labelPrefix],
 	}));
 
+	// The prefixes that a name may have been meant to have; by default `service`, `discoservice` and `disco`.
 	const stems = [prefix, labelPrefix, labelPrefix.replace(/[^.]+\.$/, "")].map(removeSeparators);
 	return [...variables, ...labels].flatMap(({ name, value, prefixes }) => {
 		const [, stem, port, number = "", rest = ""] =
@@ -59,15 +65,17 @@ export function findNearLabels(container: Container, spelling: MetadataSpelling)
 		if (stem === undefined || Number(number) > routeNumberMax) return [];
 
 		const metaKey = toMetadataKey(name, prefixes);
+		// A name that is recognized as a route key is validated by the balancer instead.
 		if (isRouteKey(metaKey ?? "")) return [];
 
 		const text = unquote(value);
-		const option =
-			knownOptions.find((each) => removeSeparators(each) === rest) ?? /^header(?=.)/.exec(rest)?.[0].concat("_NAME");
+		const knownOption = knownOptions.find((each) => removeSeparators(each) === rest);
+		const headerPlaceholder = /^header./.test(rest) ? "header_NAME" : undefined;
+		const option = knownOption ?? headerPlaceholder;
 		const isAddress = rest === "" && addressPattern.test(text.split(/[\s,]/, 1)[0] ?? "");
 
-		// Without a prefix, the value must look like a protection, because an application may have its own
-		// ROUTE_AUTH=/login.
+		// A name without any prefix may be the application's own variable, as in ROUTE_AUTH=/login. It counts only if its
+		// option restricts access and its value is neither a path, a URL nor a boolean.
 		const looksLikeProtection =
 			protectingOptions.includes(option ?? "") && /^[^/](?!.*:\/\/)/s.test(text) && !/^(true|false)$/i.test(text);
 		const looksLikeRouteLabel = isAddress || option !== undefined || (number !== "" && rest === "");
@@ -101,8 +109,10 @@ function toMetadataKey(name: string, prefixes: readonly string[]): string | unde
 }
 
 /**
- * Disables the routes that misspelt labels may have been meant for. Misspelt address labels become disabled routes. A
- * misspelt option disables the route with its number, or else all routes of its port, or else all routes.
+ * Disables the routes that misspelt labels may have been meant for.
+ *
+ * A misspelt label that holds addresses becomes an additional, disabled route. A misspelt option disables the route
+ * with its number if there is one, or else all routes of its port, or else all routes of the container.
  */
 export function withNearLabels(
 	ports: ReadonlyMap<number, RouteMeta>,
@@ -118,11 +128,14 @@ export function withNearLabels(
 				if (!meta.has(`${key}_${problemOption}`)) meta.set(`${key}_${problemOption}`, problemText(problem));
 			};
 
+			// The routes that exist only as misspelt address labels.
 			const nearRoutes = new Set(applicable.flatMap(({ addresses, route }) => (addresses && route) || []));
+			// Additional routes are numbered from 100, to keep them apart from the user's own numbers.
 			let number = 100;
 			for (const label of applicable) {
 				if (label.addresses === undefined) {
 					const named = keys.filter((key) => key === label.route);
+					// An option for a route that is itself misspelt leaves the other routes alone.
 					const disabledKeys = named.length > 0 || nearRoutes.has(label.route ?? "") ? named : keys;
 					for (const key of disabledKeys) disable(key, label.problem);
 				} else if (label.port === port || portIndex === 0) {

@@ -14,11 +14,15 @@ export function dockerNames(container: Container): readonly string[] {
 	return names.map((name) => name.toLowerCase());
 }
 
-/** An index of named values, each of which is provided by a container. */
+/**
+ * An index from names to values, in which each entry belongs to a container. Several containers can provide the same
+ * name.
+ */
 class NameIndex<Value> {
 	readonly #byName = new Map<string, Map<string, Value>>();
 	readonly #names = new Map<string, readonly string[]>();
 
+	/** Replaces all entries of the container with this ID. */
 	set(id: string, entries: readonly (readonly [name: string, value: Value])[]): void {
 		for (const name of this.#names.get(id) ?? []) {
 			const values = this.#byName.get(name);
@@ -36,7 +40,11 @@ class NameIndex<Value> {
 	}
 }
 
-/** Tracks the middlewares and names of the containers on one Docker host, and which translations depend on them. */
+/**
+ * Tracks the middlewares and names of the containers on one Docker host. A container's Traefik labels can refer to a
+ * middleware or a forward auth service of another container. This class resolves such references and remembers them, so
+ * that a container can be translated again when something that it refers to changes.
+ */
 export class Neighbourhood implements Neighbours {
 	readonly #middlewares = new NameIndex<Settings>();
 	readonly #hosts = new NameIndex<{ readonly services: Services; readonly networks: readonly string[] }>();
@@ -101,6 +109,10 @@ export class Neighbourhood implements Neighbours {
 		);
 	}
 
+	/**
+	 * Returns the middleware with this name. Returns undefined if no container defines it, or if their definitions
+	 * differ.
+	 */
 	middleware(name: string): Settings | undefined {
 		const all = this.#middlewares.get(name);
 		return new Set(all.map(serializeSettings)).size === 1 ? all[0] : undefined;
@@ -117,8 +129,8 @@ export class Neighbourhood implements Neighbours {
 			.get(host.toLowerCase())
 			.filter((each) => networks?.some((name) => each.networks.includes(name)) ?? true)
 			.map((each) => each.services.find(({ innerPort }) => innerPort === port)?.name);
-		// The match must be unambiguous, because another application that is mistaken for the forward auth service could
-		// let every client in.
+		// The match must be unambiguous. If another application were mistaken for the forward auth service, its successful
+		// responses would let every client in.
 		return new Set(names).size === 1 ? names[0] : undefined;
 	}
 }

@@ -14,7 +14,10 @@ const internalNetworks = "127.0.0.0/8,10.0.0.0/8,172.16.0.0/12,192.168.0.0/16,fc
 const labelPrefix = "com.github.nginx-proxy.nginx-proxy.";
 const httpsMethods = ["redirect", "noredirect", "nohttp", "nohttps"];
 const knownNames = table.nginxVariables.rows.flatMap(({ names }) => names);
-/** The names that are checked for typos. Shorter names are too similar to applications' own variables. */
+/**
+ * The names whose misspellings are detected. Short names are left out, because applications' own variables often
+ * resemble them.
+ */
 const longNames = knownNames.filter((name) => name.length > 10);
 
 /** Translates the variables and labels of nginx-proxy and acme-companion. */
@@ -44,6 +47,7 @@ export function nginxProxyRoutes(container: Container): Translation {
 		`${variable("ACME_HOST") ?? ""},${variable("LETSENCRYPT_HOST") ?? ""}`.toLowerCase(),
 	);
 	const method = variable("HTTPS_METHOD")?.toLowerCase();
+	// Returns the scheme prefixes of a host's addresses. An empty prefix means HTTPS.
 	const schemesForHost = (host: string) => {
 		const hasCertificate =
 			variable("CERT_NAME") !== undefined ||
@@ -70,8 +74,10 @@ export function nginxProxyRoutes(container: Container): Translation {
 	const problem = [
 		port === undefined && `VIRTUAL_PORT: "${givenPort}" is not a port`,
 		!isPlainPath && `VIRTUAL_PATH: "${path}" is not a plain path, so it cannot be translated`,
-		!["internal", "external"].includes(access) && `NETWORK_ACCESS: "${access}" is neither internal nor external`,
-		!["http", "https", "grpc"].includes(protocol) && `VIRTUAL_PROTO: "${protocol}" is not http, https or grpc`,
+		!["internal", "external"].includes(access) &&
+			`NETWORK_ACCESS: invalid value "${access}"; expected internal or external`,
+		!["http", "https", "grpc"].includes(protocol) &&
+			`VIRTUAL_PROTO: invalid value "${protocol}"; expected http, https or grpc`,
 		...problems,
 	].find((text) => text !== false);
 
@@ -95,6 +101,7 @@ export function nginxProxyRoutes(container: Container): Translation {
 	return {
 		routes: [{ port: port ?? 80, addresses, options, problem, warnings }],
 		name: `${firstHost.replace("*", "any")}${suffix}`.replaceAll(/[^a-z0-9]+/gi, "-").replaceAll(/^-|-$/g, ""),
+		// The balancer uses these values to find out which of nginx-proxy's files would have applied to the route.
 		meta: nginxProxyMeta({
 			pathHash: hash("sha1", path, "hex"),
 			hasDefaultHsts: variable("HSTS") === undefined && method !== "noredirect",
@@ -102,7 +109,7 @@ export function nginxProxyRoutes(container: Container): Translation {
 			ignoresClientCas: labels.get("ssl_verify_client")?.toLowerCase() === "off",
 		}),
 		notes: [
-			`if nginx-proxy's files in certs, htpasswd or vhost.d protected ${firstHost}, mount these directories under /etc/nginx in the balancer's container`,
+			`if ${firstHost} was protected by files in nginx-proxy's certs, htpasswd or vhost.d directories, mount these directories under /etc/nginx in the balancer's container`,
 		],
 	};
 }

@@ -1,6 +1,13 @@
 import type { Neighbours, Options } from "./translation.ts";
 
-/** What disco does with a label, variable or file of another balancer. `disables` means that it disables the route. */
+/**
+ * What disco does with a label, variable or file of another balancer.
+ *
+ * - `translated`: it becomes part of the route.
+ * - `closes`: it disables the route (fails closed), because serving the route without it might be unsafe.
+ * - `warns`: the route is served without it, with a warning.
+ * - `ignored`: the route is served without it, silently.
+ */
 export type Outcome = "translated" | "closes" | "warns" | "ignored";
 
 /** One label of a middleware, together with its context. */
@@ -17,13 +24,14 @@ export interface MiddlewareLabel {
 	readonly isSecure: boolean;
 }
 
+/** A row of the table in table.ts, which says what happens to a group of labels. */
 export interface Row {
 	readonly outcome: Outcome;
 	/** The names that the row covers. A trailing `*` matches any text. */
 	readonly names: readonly string[];
 	/** The text for the manual. Problems and warnings quote it, without the backticks. */
 	readonly note: string;
-	/** The values, in lower case, for which the outcome does not apply because they have no effect. */
+	/** The lower-case values with which the label has no effect, so that it causes neither a problem nor a warning. */
 	readonly unless?: readonly string[];
 	/** Translates a middleware label. If it returns undefined, the label disables the route. */
 	readonly options?: (label: MiddlewareLabel) => Options | undefined;
@@ -68,7 +76,7 @@ export function findRow(section: Section, name: string): Row | undefined {
 	return index.find(([each]) => (each.endsWith("*") ? key.startsWith(each.slice(0, -1)) : key === each))?.[1];
 }
 
-/** The messages about the labels that are not translated. */
+/** The messages about the labels that are not translated. Problems disable the route, and warnings do not. */
 export interface Findings {
 	readonly problems: readonly string[];
 	readonly warnings: readonly string[];
@@ -94,7 +102,7 @@ export function checkLabels(section: Section, labels: Iterable<readonly [name: s
 
 /**
  * Returns a name that is safe to show, by cutting it at the first unusual character. If a user typed a colon instead of
- * an equals sign, the rest of the name is really the value.
+ * an equals sign, the rest of the name is really the value, which may be a secret.
  */
 export function displayName(name: string): string {
 	return name.replace(/[^\w.[\]-].*/s, "...").slice(0, 120);

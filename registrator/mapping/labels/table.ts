@@ -1,6 +1,9 @@
 /**
  * Lists what disco does with every label, variable and file of Traefik 2 and 3, nginx-proxy and acme-companion. The
  * translators look up names here, and scripts/labels-document.ts generates the manual's page from this table.
+ *
+ * Each row has a list of names and a note. The notes of `disables` and `warns` rows also appear in messages, after
+ * "NAME is not translated: ". `unknown` is the outcome of names without a row, where `closes` disables the route.
  */
 import {
 	headerOption,
@@ -69,7 +72,7 @@ const router: Section = {
 			"tls.options",
 			"becomes `ROUTE_USE=tls-NAME`. The route is disabled until the import has confirmed that the options do not require client certificates",
 		),
-		disables("parentrefs", "the parent router may protect it"),
+		disables("parentrefs", "the parent router may apply protections that the route would lack"),
 		translated(
 			"rulesyntax",
 			"both syntaxes are accepted, unless `DISCO_TRAEFIK_RULE_SYNTAX` is `v3` and this label is not `v2`",
@@ -101,7 +104,7 @@ const service: Section = {
 			"are translated if they expect a status from 200 to 299 after all redirects. Any status in that range then passes",
 		),
 		translated("middlewares", "are added to those of each router"),
-		disables("loadbalancer.server.url", "a route leads only to its own container"),
+		disables("loadbalancer.server.url", "a route can forward requests only to its own container"),
 		disables("weighted.* mirroring.* failover.* highestrandomweight.*", "a route has only one service"),
 		warns("loadbalancer.healthcheck.headers.*", "a check sends no additional headers, because they may be secrets"),
 		warns("loadbalancer.healthcheck.unhealthyinterval", "a check has only one interval"),
@@ -222,7 +225,7 @@ written an option set or a [partial](balancer.md#extending-the-template) of that
 			"ipallowlist.ipstrategy* ipwhitelist.ipstrategy*",
 			"only `-trusted-proxies` determines the client's address",
 		),
-		disables("basicauth.headerfield", "clients could set this header"),
+		disables("basicauth.headerfield", "the balancer does not set this header, so clients could forge it"),
 		disables("digestauth.*", "the balancer supports only basic authentication"),
 		disables(
 			"forwardauth.authresponseheadersregex",
@@ -236,16 +239,19 @@ written an option set or a [partial](balancer.md#extending-the-template) of that
 		disables("forwardauth.tls.*", "the balancer calls the forward auth service over plain HTTP"),
 		disables(
 			"passtlsclientcert.*",
-			"the balancer does not ask for client certificates, and clients could set the header",
+			"the balancer does not ask for client certificates, so clients could forge the header",
 		),
-		disables("ratelimit.sourcecriterion.* inflightreq.*", "`ROUTE_LIMIT` only counts requests per client"),
+		disables("ratelimit.sourcecriterion.* inflightreq.*", "`ROUTE_LIMIT` can only limit the request rate per client"),
 		disables("encodedcharacters*", "the balancer passes encoded characters through"),
 		disables("headers.accesscontrolalloworiginlistregex", "`ROUTE_CORS` needs a list of origins"),
-		disables("headers.allowedhosts", "it decides which requests are accepted"),
+		disables("headers.allowedhosts", "without it, the route could accept requests that Traefik rejected"),
 		disables("headers.sslforcehost", "the redirect may be meant to keep clients away from a host", unlessFalse),
 		disables("redirectscheme.port", "the redirect leads only to the balancer's own port", { unless: ["443"] }),
 		disables("headers.isdevelopment", "it changes the meaning of the other labels", unlessFalse),
-		disables("replacepath.* replacepathregex.* stripprefixregex.*", "clients would reach other paths of the container"),
+		disables(
+			"replacepath.* replacepathregex.* stripprefixregex.*",
+			"without it, requests would reach different paths in the container",
+		),
 		disables("plugin.*", "the balancer does not support plugins"),
 		warns("ipallowlist.rejectstatuscode", "rejected clients receive a 403", { unless: ["403"] }),
 		warns("headers.sslhost", "the redirect to HTTPS keeps the host"),
@@ -253,7 +259,7 @@ written an option set or a [partial](balancer.md#extending-the-template) of that
 		warns("forwardauth.authsigninurl", "the client gets the forward auth service's own response"),
 		warns(
 			"ratelimit.burst",
-			"the burst equals the average, unless a smaller burst covers at least half a second at that rate",
+			"a client may send all `ratelimit.average` requests of a period in one burst. A lower burst takes effect only if it is at least half the number of requests allowed per second",
 		),
 		warns("ratelimit.redis.*", "each balancer counts requests separately"),
 		warns(
@@ -343,8 +349,8 @@ const nginxVariables: Section = {
 			"sets `Strict-Transport-Security`. Without the variable, HTTPS responses that lack the header get `max-age=31536000`. A value on nginx-proxy's own container is not read",
 		),
 		disables("VIRTUAL_HOST_MULTIPORTS", "set `SERVICE_<port>_ROUTE` for each port"),
-		disables("EXTERNAL_HTTP_PORT", "another port may be private", { unless: ["80"] }),
-		disables("EXTERNAL_HTTPS_PORT", "another port may be private", { unless: ["443"] }),
+		disables("EXTERNAL_HTTP_PORT", "a port other than 80 may be meant to be private", { unless: ["80"] }),
+		disables("EXTERNAL_HTTPS_PORT", "a port other than 443 may be meant to be private", { unless: ["443"] }),
 		warns("SSL_POLICY", "all hosts accept TLS 1.2 and 1.3", { unless: ["mozilla-intermediate"] }),
 		warns("ENABLE_HTTP_ON_MISSING_CERT", "an HTTPS route never falls back to HTTP", unlessFalse),
 		warns("ACME_HTTP_CHALLENGE_LOCATION", "the balancer handles the ACME challenges of HTTPS routes itself", {
@@ -366,7 +372,7 @@ const nginxVariables: Section = {
 		),
 		ignored("SERVER_TOKENS", "the balancer does not reveal its version"),
 		ignored("VIRTUAL_ROOT", "it applies only to FastCGI"),
-		ignored("VIRTUAL_ENV*", "they belong to Python"),
+		ignored("VIRTUAL_ENV*", "they belong to Python's virtual environments"),
 	],
 };
 

@@ -4,8 +4,9 @@ import { isFalse, parsePort, type Settings, type TranslatedCheck, type Translati
 const prefix = "loadbalancer.healthcheck.";
 
 /**
- * Translates the health check of a Traefik service. If it cannot be translated exactly, returns the reason instead,
- * because a check that probes differently could take healthy instances out of their route.
+ * Translates the health check of a Traefik service, or returns undefined if it has none. If the check cannot be
+ * translated exactly, returns the reason as a string, because a check that probes differently could take healthy
+ * instances out of their route.
  */
 export function translateHealthCheck(
 	service: Settings,
@@ -16,6 +17,7 @@ export function translateHealthCheck(
 	if (keys.length === 0) return undefined;
 
 	const get = (name: string) => service.get(prefix + name) || undefined;
+	// Traefik reads a number without a unit as seconds.
 	const duration = (name: string, defaultValue: string) => (get(name) ?? defaultValue).replace(/^\d+$/, "$&s");
 	const [path, method, hostHeader] = [get("path"), get("method"), get("hostname")];
 	const [interval, timeout] = [duration("interval", "30s"), duration("timeout", "5s")];
@@ -23,6 +25,7 @@ export function translateHealthCheck(
 	const mode = get("mode")?.toLowerCase() ?? "http";
 	const port = parsePort(get("port") ?? String(servicePort));
 
+	// Each element is either false or a reason, and the first reason is reported.
 	const reason = [
 		hasCheck(servicePort) && "the container has its own SERVICE_CHECK",
 		keys.some((key) => key.startsWith(`${prefix}headers.`)) && "it has headers",

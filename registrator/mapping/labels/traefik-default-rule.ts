@@ -14,7 +14,7 @@ import type { DefaultRule } from "./translation.ts";
 const normalizeName = (text: string) => text.match(/[\p{L}\p{N}]+/gu)?.join("-") ?? "";
 const twoStringFunc = (call: (first: string, text: string) => string) => goFunc("func(string, string) string", call);
 
-/** Traefik's own template function, plus the sprig functions that default rules use. */
+/** The functions that a default rule can use: Traefik's own `normalize`, and the common ones from the sprig library. */
 export const ruleFunctions = {
 	normalize: goFunc("func(string) string", normalizeName),
 	lower: goFunc("func(string) string", (text: string) => text.toLowerCase()),

@@ -17,6 +17,7 @@ export function readSharedMiddlewares(container: Container): ReadonlyMap<string,
 		const [, name, key = ""] = /^traefik\.http\.middlewares\.([^.]+)\.(.+)$/is.exec(label.trim()) ?? [];
 		if (name === undefined) continue;
 
+		// Middleware names are case-insensitive, and the first spelling is kept.
 		const entry = found.get(name.toLowerCase()) ?? [name, new Map<string, string>()];
 		found.set(name.toLowerCase(), entry);
 		entry[1].set(key.toLowerCase(), value.trim());
@@ -29,6 +30,7 @@ export function serializeSettings(settings: Settings): string {
 	return JSON.stringify([...settings].sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
+/** Returns whether the container runs Traefik itself. */
 export function isTraefik({ image, labels }: Container): boolean {
 	return /(?:^|\/)traefik(?:[:@]|$)/.test(image) || labels["org.opencontainers.image.title"] === "Traefik";
 }

@@ -4,6 +4,7 @@ import { table } from "./table.ts";
 import { davTarget, isDavDiscovery } from "./traefik-redirects.ts";
 import { type Options, type Settings, splitList } from "./translation.ts";
 
+/** The combined result of translating all middlewares of a router. */
 export interface Middlewares {
 	readonly options: Options;
 	readonly redirectsToHttps: boolean;
@@ -16,6 +17,7 @@ const middlewaresMax = 100;
 
 /** Consul's limit for a Meta value. */
 const valueBytesMax = 512;
+/** Matches the request header options whose values are known not to be secrets, so that they can be stored in Meta. */
 const publicRequestHeader =
 	/^request_header_(?:host|x_(?:forwarded_(?:proto|scheme|ssl|host|port|prefix)|script_name|scheme))$/;
 
@@ -36,8 +38,9 @@ export function tlsSetName(reference: string): string {
 }
 
 /**
- * Translates the middlewares of a router. Any that cannot be expressed as Meta is listed in `use`, and must be supplied
- * as an option set or a partial.
+ * Translates the middlewares of a router into route options. A middleware that cannot be expressed as options is listed
+ * by name in the option `use`. The route then stays disabled until an option set (named options in the KV store) or a
+ * partial (a piece of HAProxy configuration) with that name exists.
  */
 export function translateMiddlewares(
 	names: readonly string[],
@@ -52,7 +55,8 @@ export function translateMiddlewares(
 	/** The last middleware so far that changes the path. */
 	let pathChange: Settings | undefined;
 
-	const members = expandChains(names, (key) => defined.get(key) ?? unlessBasicAuth(router.neighbours?.middleware(key)));
+	const findMiddleware = (key: string) => defined.get(key) ?? unlessBasicAuth(router.neighbours?.middleware(key));
+	const members = expandChains(names, findMiddleware);
 	for (const { name, settings } of members ?? []) {
 		if (!/^\w[\w.-]*$/.test(name)) {
 			const problem = "a middleware name is not valid; separate names with commas, without quotes";
@@ -80,7 +84,8 @@ export function translateMiddlewares(
 		}
 
 		if (pathChange !== undefined && "forward_auth" in rest) {
-			// The forward auth service's rules were written for the changed path.
+			// In Traefik, the forward auth service saw the path after an earlier middleware had changed it, and its rules
+			// depend on that. A stripped prefix can be reproduced with `without`, but an added prefix cannot.
 			const prefixes = splitList(pathChange.get("stripprefix.prefixes")).flatMap(
 				(each) => each.replace(/\/$/, "") || [],
 			);
@@ -93,9 +98,10 @@ export function translateMiddlewares(
 		warnings.push(...outcome.warnings.map((text) => `middleware ${name}: ${text}`));
 	}
 
+	// The order matters only if option sets are combined with forward auth or a path change from the labels.
 	const orderText = [...order].join();
-	if (use.size > 0 && order.size > use.size && orderText.length <= valueBytesMax)
-		options = { ...options, order: orderText };
+	const needsOrder = use.size > 0 && order.size > use.size;
+	if (needsOrder && orderText.length <= valueBytesMax) options = { ...options, order: orderText };
 
 	return {
 		options: use.size === 0 ? options : { ...options, use: [...use].join(",") },
@@ -107,8 +113,8 @@ export function translateMiddlewares(
 }
 
 /**
- * Filters out a basic auth middleware that is defined on another container. Its users need the import, which also
- * writes an option set for it.
+ * Returns the settings of another container's middleware, or undefined if it uses basic auth. Such a middleware is then
+ * referenced as an option set, which `disco routes import traefik` writes when it imports the users.
  */
 function unlessBasicAuth(settings: Settings | undefined): Settings | undefined {
 	return [...(settings?.keys() ?? [])].some((key) => key.startsWith("basicauth")) ? undefined : settings;
@@ -170,12 +176,16 @@ export function translateMiddleware(context: Context): Outcome {
 		Object.assign(options, outcome);
 	}
 
+	// A middleware that restricts access, such as basicauth or ipallowlist, must not silently translate to nothing.
 	if (Object.keys(options).length === 0 && /auth$|list$|scheme$/.test(kind))
 		return { problem: `its ${kind} is incomplete` };
 	if (Number(settings.get("ratelimit.average")) > 1 && !settings.has("ratelimit.burst"))
 		return {
 			options,
-			warnings: [...warnings, "the burst equals the average, whereas Traefik's default is 1; set ratelimit.burst"],
+			warnings: [
+				...warnings,
+				"a client may send all ratelimit.average requests in one burst, whereas Traefik's default burst is 1; set ratelimit.burst",
+			],
 		};
 	return { options, warnings };
 }

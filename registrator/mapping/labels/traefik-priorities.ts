@@ -1,4 +1,10 @@
-/** Converts the routers of one container into routes that never serve a request that Traefik would have rejected. */
+/**
+ * Converts the routers of one container into routes that never serve a request that Traefik would have rejected.
+ *
+ * Traefik picks the matching router with the highest priority, whereas our balancer has one route per address and picks
+ * the longest path. A router "claims" an address if it gets the route for it. A "protection" is a setting that may
+ * reject a request, such as authentication or an IP allow list.
+ */
 import {
 	compareRouters,
 	disabledByRouterText,
@@ -24,19 +30,21 @@ export function resolveRouterConflicts(given: readonly TranslatedRouter[]): read
 			const rivals = routers.filter(
 				(other) => other.problem === undefined && claimsAddress(other, router.scheme, match),
 			);
-			// A disabled router gives up its address to an enabled one. The enabled router is itself disabled only if it
-			// lacks a protection.
+			// A disabled router gives up its address to an enabled one. This is safe, because `buildRouterRoutes` disables
+			// that router's route as well if it lacks one of the disabled router's protections.
 			if (router.problem !== undefined) return { ...match, isClaimed: rivals.length === 0 };
 
 			const { replacedBy } = compareRouters(router, match, routers);
+
+			// The address goes to a router with a higher priority that is at least as strict, or else to a stricter router.
+			const isStricter = (other: TranslatedRouter) => lacksProtection(router, other) && !lacksProtection(other, router);
 			const winner =
-				replacedBy !== undefined && !lacksProtection(replacedBy, router)
-					? replacedBy
-					: rivals.find((other) => lacksProtection(router, other) && !lacksProtection(other, router));
+				replacedBy !== undefined && !lacksProtection(replacedBy, router) ? replacedBy : rivals.find(isStricter);
 			if (winner === undefined) return match;
 
+			const advantage = winner === replacedBy ? "a higher priority" : `a protection that ${router.name} lacks`;
 			warnings.push(
-				`Traefik router ${router.name}: ${winner.name} ${winner === replacedBy ? "has a higher priority" : "is stricter"}, so it serves ${match.host}${match.path}`,
+				`Traefik router ${router.name}: ${match.host}${match.path} is served by router ${winner.name} instead, because ${winner.name} has ${advantage}`,
 			);
 			return { ...match, isClaimed: false };
 		});
@@ -52,7 +60,10 @@ function claimsAddress(router: TranslatedRouter, scheme: string, own: RouterMatc
 	return router.scheme === scheme && router.matches.some((match) => match.isClaimed && isSame(match));
 }
 
-/** Determines the scheme of a router without TLS, based on its redirect and on the other routers. */
+/**
+ * Determines the scheme of a router without TLS labels. Traefik may still have served it with HTTPS, if its entry point
+ * turned on TLS. We cannot see that setting, so it is inferred from the router's redirect and from the other routers.
+ */
 function withScheme(router: TranslatedRouter, all: readonly TranslatedRouter[]): TranslatedRouter {
 	if (router.scheme === "https") return router;
 
@@ -60,11 +71,11 @@ function withScheme(router: TranslatedRouter, all: readonly TranslatedRouter[]):
 	if (router.redirectsToHttps) return resolveRedirectRouter(router, secure);
 	if (!router.isSchemeUnknown) return router;
 
-	// If the entry point turned on TLS, a second router with the same rule and TLS would be pointless, so this one served
-	// plain HTTP.
+	// This router served plain HTTP if another one has the same rule and TLS, because otherwise that one would be
+	// pointless.
 	if (secure.some((other) => isTwin(router, other))) return { ...router, isOnBoth: false };
 
-	// If HTTP is redirected, the router was reached with HTTPS.
+	// If other routers redirect all of this router's HTTP requests, it can only have been reached with HTTPS.
 	const redirects = all.filter((other) => other.redirectsToHttps && other.scheme === "http");
 	if (router.matches.every((own) => redirects.some((other) => redirectsAll(other, router, own)))) {
 		return { ...router, scheme: "https", isOnBoth: false };
@@ -73,7 +84,11 @@ function withScheme(router: TranslatedRouter, all: readonly TranslatedRouter[]):
 	return { ...router, warnings: [plainHttpWarning(router.name), ...router.warnings] };
 }
 
-/** Resolves a router that redirects to HTTPS. It needs no route, unless Traefik's entry point turned on TLS for it. */
+/**
+ * Resolves a router that redirects to HTTPS. Normally it gets no route, because every HTTPS route already redirects.
+ * However, it becomes an HTTPS route if its entry point may have turned on TLS, no HTTPS router covers its addresses,
+ * and no HTTPS router for the same host is stricter.
+ */
 function resolveRedirectRouter(router: TranslatedRouter, secure: readonly TranslatedRouter[]): TranslatedRouter {
 	const isServed = router.matches.every((match) => secure.some((other) => claimsAddress(other, "https", match)));
 	const mayServe = router.isSchemeUnknown && !isServed;
@@ -95,10 +110,12 @@ function resolveRedirectRouter(router: TranslatedRouter, secure: readonly Transl
 	};
 }
 
+/** Returns whether `other` is the HTTPS counterpart of `router`, with the same priority and addresses. */
 function isTwin(router: TranslatedRouter, other: TranslatedRouter): boolean {
 	return router.priority === other.priority && router.matches.every((match) => claimsAddress(other, "https", match));
 }
 
+/** Returns whether the router `redirect` intercepts every request for one address of `router`. */
 function redirectsAll(redirect: TranslatedRouter, router: TranslatedRouter, own: RouterMatch): boolean {
 	const covers = ({ host, path }: RouterMatch) => host === own.host && own.path.startsWith(path);
 	return redirect.isExact && redirect.priority >= router.priority && redirect.matches.some(covers);
@@ -112,23 +129,30 @@ export function buildRouterRoutes(
 	const { port, scheme, warnings } = router;
 	const routes = new Map<string, TranslatedRoute>();
 	for (const match of router.matches.filter(({ isClaimed }) => isClaimed)) {
+		// `closedBy` is a router that protects all of these requests, so this route must be disabled. `except` lists the
+		// paths that other routers protect, which this route must not serve.
 		const { closedBy, except } = compareRouters(router, match, all);
 		const cause = all.find((other) => other === closedBy)?.problem;
 		const problem =
 			router.problem ?? (closedBy && `${disabledByRouterText(router, closedBy)}${cause ? ` (${cause})` : ""}`);
 
-		const own: Options = {
+		const matchOptions: Options = {
 			...optionsAtHost(router.options, match.host),
 			...(match.isWhole && { exact: match.path || "/" }),
 		};
-		const options = except.length === 0 || problem ? own : { ...own, except: except.join(",") };
-		const key = `${own["exact"]} ${problem ?? `${own["redirect"]} ${except.join()}`}`;
+		const options = except.length === 0 || problem ? matchOptions : { ...matchOptions, except: except.join(",") };
+
+		// Addresses with the same key share a route.
+		const key = `${matchOptions["exact"]} ${problem ?? `${matchOptions["redirect"]} ${except.join()}`}`;
 		const address = `${scheme === "http" ? "http://" : ""}${match.host}${match.path}`;
 		routes.set(key, { port, addresses: [...(routes.get(key)?.addresses ?? []), address], options, problem, warnings });
 
-		const hasOwnRouter = all.some(({ matches }) => matches.some(({ path }) => /^\/\.well-known\/ca/i.test(path)));
-		const dav = problem || hasOwnRouter || "redirect" in own ? undefined : davRoute(match.host, router.options);
+		// Add a route for the CalDAV and CardDAV redirects, unless a router already handles those paths.
+		const hasDavRouter = all.some(({ matches }) => matches.some(({ path }) => /^\/\.well-known\/ca/i.test(path)));
+		const skipsDav = Boolean(problem) || hasDavRouter || "redirect" in matchOptions;
+		const dav = skipsDav ? undefined : davRoute(match.host, router.options);
 		if (dav === undefined) continue;
+
 		const addresses = [...(routes.get("dav")?.addresses ?? []), ...dav.addresses];
 		routes.set("dav", { port, addresses, options: dav.options, warnings: [] });
 	}

@@ -1,10 +1,14 @@
 /**
- * Translates the common uses of `redirectRegex` into options, because balancers do not run regular expressions from
- * labels.
+ * Translates the common uses of Traefik's `redirectRegex` middleware into route options, because balancers do not run
+ * regular expressions from labels. The patterns in this file match the text of the user's regular expression.
  */
 import type { MiddlewareLabel } from "./rows.ts";
 import type { Options, Settings } from "./translation.ts";
 
+/**
+ * Returns a middleware's regular expression and replacement in a normal form: without anchors or escaped punctuation,
+ * and with `$1` for `${1}`.
+ */
 function readRegexAndTarget(settings: Settings, kind: string) {
 	return {
 		regex: (settings.get(`${kind}.regex`) ?? "").replaceAll(/\\([./:-])/g, "$1").replaceAll(/^\^|\$$/g, ""),
@@ -41,6 +45,10 @@ export function davRoute(host: string, { dav_target: redirect, ...options }: Opt
 	};
 }
 
+/**
+ * Translates a redirect from HTTP to HTTPS, of all requests to one URL, or of one host to another. Returns undefined
+ * for any other redirect.
+ */
 export function translateRedirectRegex({ settings, hosts, isSecure }: MiddlewareLabel): Options | undefined {
 	const { regex, target } = readRegexAndTarget(settings, "redirectregex");
 	if (/^http:\/\/\(\.[*+]\)$/.test(regex) && target === "https://$1") return { https_only: "true" };
@@ -48,23 +56,30 @@ export function translateRedirectRegex({ settings, hosts, isSecure }: Middleware
 	const isFixed = /^https?:\/\/[^$\s/]+\/[^$\s]*$/.test(target);
 	if (/^(?:\.\*|\(\.\*\))$/.test(regex)) return isFixed ? { redirect: target } : undefined;
 
+	// The only other supported form is a scheme, the start of a host and a wildcard, as in `https?://www.(.*)`.
 	const [, scheme, start, slash] = /^(https\??):\/\/([\w.-]+)(\/?)(?:\(\.[*+]\)|\.\*)$/.exec(regex) ?? [];
 	if (start === undefined || hosts === undefined || (scheme === "https" && !isSecure)) return undefined;
 
+	// The expression must match exactly one of the router's hosts. Wildcards and host patterns might match too, so they
+	// prevent the translation.
 	const [host, secondHost] = new Set(
 		hosts.filter((each) => /^[*~]/.test(each) || `${each}/`.startsWith(start + slash)),
 	);
 	if (host === undefined) return {};
 	if (secondHost !== undefined || /^[*~]/.test(host)) return undefined;
 
-	// ROUTE_REDIRECT keeps the path if its URL has none.
-	const [, origin] =
-		/^(https?:\/\/[\w.:-]+)\/#$/.exec(target.replace("$1", `${host}/#`.slice((start + slash).length))) ?? [];
+	// Apply the replacement to a sample URL, in which `#` stands for the path. If the result is an origin followed by the
+	// unchanged path, redirect to that origin, because ROUTE_REDIRECT keeps the path if its URL has none.
+	const captured = `${host}/#`.slice((start + slash).length);
+	const [, origin] = /^(https?:\/\/[\w.:-]+)\/#$/.exec(target.replace("$1", captured)) ?? [];
 	const redirect = isFixed ? target : origin;
 	return redirect === undefined ? undefined : { redirect, redirected_host: host };
 }
 
-/** Returns a router's options for one of its hosts. */
+/**
+ * Returns a router's options for one of its hosts. It removes the internal keys `redirected_host` and `dav_target`, and
+ * keeps `redirect` only if it applies to this host.
+ */
 export function optionsAtHost(
 	{ redirect, redirected_host: redirectedHost, dav_target: _, ...rest }: Options,
 	host: string,

@@ -20,6 +20,7 @@ import {
 /** The usual names of the entry points for ports 80 and 443. Others may be reachable only from a private network. */
 export const plainEntryPoint = /^(web|http)$/;
 export const secureEntryPoint = /^(web-?secured?|https)$/;
+/** The options that count as protections, because they can keep a request from reaching the container. */
 const protectingOptions = ["allow", "auth", "forward_auth", "redirect"];
 
 export interface TranslatedRouter extends Router {
@@ -28,7 +29,9 @@ export interface TranslatedRouter extends Router {
 	readonly check: TranslatedCheck | undefined;
 	readonly problem: string | undefined;
 	readonly warnings: readonly string[];
-	/** Whether its rule is missing or invalid, in which case it affects no other container. */
+	/**
+	 * Whether its rule is missing or invalid. Traefik would have dropped such a router, so it affects no other container.
+	 */
 	readonly isLocal: boolean;
 	/** Whether it has neither TLS nor entry points, so that only Traefik's own configuration decided its scheme. */
 	readonly isSchemeUnknown: boolean;
@@ -40,7 +43,7 @@ export interface RouterLabels {
 	readonly settings: Settings;
 	/** The length of the rule as written, which is Traefik's default priority. */
 	readonly ruleBytes: number;
-	/** A problem with a label that is not part of the router but was probably meant for it. */
+	/** The problem caused by a misspelt label that was probably meant for this router. */
 	readonly stray: string | undefined;
 }
 
@@ -52,7 +55,7 @@ interface RouterContext {
 	readonly isV3: boolean;
 }
 
-/** Translates one router in isolation from the others. */
+/** Translates one router in isolation from the others. `defined` contains the middlewares that it can refer to. */
 export function translateRouter(
 	{ name, settings, ruleBytes, stray }: RouterLabels,
 	service: Service,
@@ -78,18 +81,19 @@ export function translateRouter(
 	const matches = withoutSharedAddresses(rule.matches.map(checkMatch));
 	const unservedReasons = matches.flatMap(({ reason }) => reason ?? []);
 
-	// Any of these problems may hide a protection.
+	// Each of these problems concerns a label that may have protected the router. Such a problem therefore counts as a
+	// protection when routers are compared.
 	const protectionProblem = findings.problems[0] ?? stray ?? middlewares.problem ?? service.problem;
+	const hasTlsOnPlainOnly = hasTls && isOnPlain && entryPoints.every((each) => plainEntryPoint.test(each));
+
+	// The first reason that applies disables the router.
 	const reason = [
 		!settings.get("rule") && "it has no rule, and Traefik's default rule is not known",
 		rule.problem && `its rule cannot be translated: ${rule.problem}`,
 		unservedReasons.length === matches.length && unservedReasons[0],
 		protectionProblem,
 		otherEntryPoint && `the entry point ${otherEntryPoint.slice(0, 40)} may be private; use web or websecure`,
-		hasTls &&
-			isOnPlain &&
-			entryPoints.every((each) => plainEntryPoint.test(each)) &&
-			"it has TLS, but its only entry point is for plain HTTP; use websecure",
+		hasTlsOnPlainOnly && "it has TLS, but its only entry point is for plain HTTP; use websecure",
 		!isNumber && "its priority is not a number; use digits only",
 	].find((text) => typeof text === "string");
 
@@ -102,6 +106,8 @@ export function translateRouter(
 
 	return {
 		name,
+		// Traefik's default priority is the length of the rule. An invalid priority is treated as the highest one, so that
+		// no other router bypasses this router's protections.
 		priority: isNumber ? Number(priority) || ruleBytes : Number.MAX_SAFE_INTEGER,
 		scheme: isSecure ? "https" : "http",
 		isOnBoth: !hasTls && (entryPoints.length === 0 || otherEntryPoint !== undefined || (isSecure && isOnPlain)),
@@ -136,8 +142,8 @@ interface CheckedMatch {
 }
 
 /**
- * An address can have only one route, so a `Path` yields to a `PathPrefix`, or to an earlier `Path`, with the same
- * address.
+ * Drops duplicate addresses from a rule's matches, because an address can have only one route. A `Path` is dropped if a
+ * `PathPrefix` or an earlier `Path` has the same address.
  */
 function withoutSharedAddresses(all: readonly CheckedMatch[]): readonly CheckedMatch[] {
 	return all.map((own, index) => {
@@ -156,9 +162,14 @@ function withoutSharedAddresses(all: readonly CheckedMatch[]): readonly CheckedM
 	});
 }
 
-/** Validates a match, and converts it to the form that balancers read. */
+/**
+ * Validates a match, and converts it to the form that balancers read. A match that cannot become a route is usually
+ * still returned, with `isClaimed` false, so that its protections are compared with those of other routers.
+ */
 function checkMatch({ host, path, isWhole, ...pattern }: RuleMatch): CheckedMatch {
+	// The part of the path before the first unusual character, or empty or dot segment.
 	const safePrefix = path.replace(/[^\w.~@:+=/-].*|(?<=\/)\.{0,2}\/.*/s, "").replace(/^\/$/, "");
+	// A host that begins with `~` is a pattern or stands for any host, and cannot have a route.
 	if (host.startsWith("~"))
 		return {
 			match: { host, ...pattern, path: safePrefix, isClaimed: false },

@@ -1,8 +1,9 @@
 import type { RouterMatch } from "../../../lib/routes/translated-routers.ts";
 
-/** One alternative of a rule. Its host is `anyHost` if the rule specifies none. */
+/** One alternative of a rule, which consists of a host and a path. The host is `anyHost` if the rule specifies none. */
 export type RuleMatch = Omit<RouterMatch, "isClaimed">;
 
+/** Matches every host. In general, `~` followed by text stands for all hosts that contain that text. */
 export const anyHost = "~";
 
 export interface Rule {
@@ -20,6 +21,7 @@ const matchesMax = 100;
 const patternLengthMax = 300;
 
 const matchAll = [{ host: anyHost, path: "" }];
+/** Matchers that Traefik supports, but that restrict neither the host nor the path. */
 const otherMatchers = /^(?:clientip|method|headers?(?:regexp)?|query(?:regexp)?)$/;
 
 /** Matches the {name:expression} placeholders that Traefik 2 embeds in plain text. */
@@ -39,6 +41,7 @@ export function parseRule(text: string, isV3 = false): Rule {
 	let isBroken = false;
 	let isDropped = false;
 
+	// Records a part that cannot be translated. It is assumed to match every request, which is the safe assumption.
 	const markUnsupported = (reason: string): readonly RuleMatch[] => {
 		problem ??= reason;
 		return matchAll;
@@ -68,13 +71,15 @@ export function parseRule(text: string, isV3 = false): Rule {
 	};
 
 	const intersect = (a: RuleMatch, b: RuleMatch): RuleMatch => {
-		if ((a.host !== anyHost && b.host !== anyHost) || ((a.path || a.isWhole) && (b.path || b.isWhole))) {
-			markUnsupported("it joins two hosts or two paths with &&");
-		}
+		const hasTwoHosts = a.host !== anyHost && b.host !== anyHost;
+		const hasTwoPaths = (a.path || a.isWhole) && (b.path || b.isWhole);
+		if (hasTwoHosts || hasTwoPaths) markUnsupported("it joins two hosts or two paths with &&");
 
-		const hasHost = b.host !== anyHost || b.regexp !== undefined;
-		const whole = (a.isWhole ?? b.isWhole) && { isWhole: true as const };
-		return { ...(a.host.startsWith("~") && hasHost ? b : a), path: a.path || b.path, ...whole };
+		// Take the host from `b` only if `a` has no literal host.
+		const bHasHost = b.host !== anyHost || b.regexp !== undefined;
+		const hostSource = a.host.startsWith("~") && bHasHost ? b : a;
+		const exactPath = (a.isWhole ?? b.isWhole) && { isWhole: true as const };
+		return { ...hostSource, path: a.path || b.path, ...exactPath };
 	};
 
 	const parseOperand = (): readonly RuleMatch[] => {
@@ -110,13 +115,16 @@ export function parseRule(text: string, isV3 = false): Rule {
 			return values.map((value) => ({ host: value.toLowerCase(), path: "" }));
 		}
 
-		// In disco, an exact host beats a wildcard regardless of the path, so a wildcard with a path would not receive the
-		// requests that it did in Traefik.
+		// Translate a pattern into a wildcard only if the rule has no `&&`, and therefore no path. In disco, an exact host
+		// beats a wildcard regardless of the path, so a wildcard with a path would not receive the requests that it did in
+		// Traefik.
 		if (kind === "hostregexp" && !tokens.includes("&&")) {
 			const wildcards = values.flatMap((value) => wildcardFor(value) ?? []);
 			if (wildcards.length === values.length) return wildcards.map((host) => ({ host, path: "" }));
 		}
 
+		// An unsupported matcher disables the router, but its matches are still estimated, so that other routes do not
+		// serve the requests that it protects.
 		if (kind !== "pathprefix" && kind !== "path") markUnsupported(`${name.slice(0, 40)} is not supported`);
 		if (kind === "hostregexp") return values.map(patternMatch);
 		if (kind === "pathregexp") return values.map((value) => pathMatch(literalPrefix(value)));
@@ -146,7 +154,10 @@ function pathMatch(path: string): RuleMatch {
 	return { host: anyHost, path: path === "/" ? "" : path };
 }
 
-/** Converts a pattern that matches any single DNS label before a domain into a wildcard host. */
+/**
+ * Converts a pattern that matches any single DNS label before a domain into a wildcard host. For example, both
+ * `{sub}.example.com` (Traefik 2) and `^[^.]+\.example\.com$` (Traefik 3) become `*.example.com`.
+ */
 function wildcardFor(pattern: string): string | undefined {
 	const [, label = "[^.]+", domain] =
 		/^\{\w+(?::([^{}]+))?\}((?:\.[\w-]+)+)$/.exec(pattern) ??
@@ -156,6 +167,7 @@ function wildcardFor(pattern: string): string | undefined {
 	return domain !== undefined && isAnyLabel ? `*${domain.replaceAll("\\", "").toLowerCase()}` : undefined;
 }
 
+/** Converts a `HostRegexp` pattern into a match that covers at least the same hosts. */
 function patternMatch(pattern: string): RuleMatch {
 	if (pattern.length > patternLengthMax) return { host: anyHost, path: "" };
 	const regexp = v2Placeholder.test(pattern)
@@ -171,7 +183,7 @@ function literalSuffix(pattern: string): string {
 	const outside = pattern.replaceAll(/\([^()[\]\\]*\)|\{[^{}]*\}/g, "()");
 	if (outside.includes("|")) return "";
 	const plain = outside.replace(/\$$/, "").replaceAll(/\\([.-])/g, "$1");
-	// A backslash changes the meaning of the text after it, so only the part from the next dot onwards is certain.
+	// An escape such as `\d` is not literal text, so it is replaced, together with the word characters that follow it.
 	return (/[a-z0-9.-]*$/i.exec(plain.replaceAll(/\\\w+/g, "()"))?.[0] ?? "").toLowerCase();
 }
 

@@ -11,6 +11,7 @@ import {
 	type TranslationContext,
 } from "./translation.ts";
 
+/** A translated Traefik service, which describes how routers reach the container. */
 export interface Service {
 	readonly port: number;
 	readonly options: Options;

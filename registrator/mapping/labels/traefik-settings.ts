@@ -4,12 +4,16 @@ import type { Container } from "../../docker/container.ts";
 import { parseDefaultRule } from "./traefik-default-rule.ts";
 import { splitList, type TraefikSettings } from "./translation.ts";
 
-/** Parses the `DISCO_TRAEFIK_*` variables that the import prints. Throws `OPTION_INVALID` or `TEMPLATE_PARSE`. */
+/**
+ * Parses the `DISCO_TRAEFIK_*` variables, whose values `disco routes import traefik` prints. Throws `OPTION_INVALID` or
+ * `TEMPLATE_PARSE`.
+ */
 export function parseTraefikSettings(environment: Readonly<Record<string, string | undefined>>): TraefikSettings {
 	const parseItems = (variable: string, pattern: RegExp, form: string) =>
 		splitList(environment[variable]).map((item) => {
 			const parts = pattern.exec(item);
-			if (parts === null) throw new DiscoError("OPTION_INVALID", `${variable}: "${item}" is not ${form}`);
+			if (parts === null)
+				throw new DiscoError("OPTION_INVALID", `${variable}: invalid value "${item}"; expected ${form}`);
 			return parts;
 		});
 
@@ -34,7 +38,7 @@ function parseRouters(text: string): TraefikSettings["routers"] {
 	const invalidError = (reason: string) =>
 		new DiscoError(
 			"OPTION_INVALID",
-			`DISCO_TRAEFIK_ROUTERS: ${reason}; copy it again from "disco routes import traefik"`,
+			`DISCO_TRAEFIK_ROUTERS: ${reason}; copy it again from the output of "disco routes import traefik"`,
 		);
 	if (findJsonSyntaxError(text) !== undefined) throw invalidError("the value is not valid JSON");
 

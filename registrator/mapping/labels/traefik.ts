@@ -17,7 +17,7 @@ import {
 	type TranslationContext,
 } from "./translation.ts";
 
-/** These limit the work of comparing the routers of a container. */
+/** These limit the work of comparing the routers of a container, because every router is compared with every other. */
 const routersMax = 100;
 const matchesMax = 1_000;
 
@@ -25,7 +25,10 @@ const sectionLabel = /^http\.(routers|services|middlewares)\.([^.]+)\.(.+)$/s;
 const entryPointNote =
 	"Traefik's own configuration is not read; if a middleware on its entry point protected this container, set an option such as SERVICE_ROUTE_AUTH";
 
-/** Translates the labels of Traefik 2 and 3. */
+/**
+ * Translates the labels of Traefik 2 and 3 into routes. Each router is first translated on its own, and conflicts
+ * between the routers are then resolved.
+ */
 export function traefikRoutes(container: Container, context: TranslationContext): Translation {
 	const written = new Map(
 		Object.entries(container.labels).flatMap(([name, value]) => {
@@ -40,6 +43,7 @@ export function traefikRoutes(container: Container, context: TranslationContext)
 	);
 
 	const enable = labels.get("enable");
+	// The routers from Traefik's configuration files that lead to this container, in the form of labels.
 	const imported = context.traefik?.routers.get(container.name) ?? new Map<string, string>();
 	if (labels.size === 0 && imported.size === 0) return { routes: [] };
 
@@ -67,7 +71,7 @@ export function traefikRoutes(container: Container, context: TranslationContext)
 	if (defined.size + fileRouters.size === 0) {
 		const noRule =
 			"it has no Traefik rule, and Traefik's default rule is not known; add a router, or remove traefik.enable";
-		// A container may be enabled only to define middlewares for others.
+		// Having no router is not a mistake if the container is enabled only to define middlewares for other containers.
 		const isServed =
 			groupSections(labels, "services").size > 0 ||
 			(enable !== undefined && groupSections(labels, "middlewares").size === 0);
@@ -81,6 +85,7 @@ export function traefikRoutes(container: Container, context: TranslationContext)
 	const { neighbours, traefik } = context;
 	const routerContext = { neighbours, roles: traefik?.entryPoints, isV3: traefik?.isV3 ?? false };
 	const translated = [...defined].map(([name, settings]) => {
+		// Use the untrimmed rule, because its length is Traefik's default priority.
 		const ruleBytes = Buffer.byteLength(written.get(`http.routers.${name}.rule`) || (settings.get("rule") ?? ""));
 		const own = {
 			name: displayName(name).replaceAll(/[[\]]/g, "-"),
@@ -152,8 +157,8 @@ function buildTranslation(routers: readonly TranslatedRouter[], generalWarnings:
 	const problems = withoutRoute.flatMap(({ problem }) => problem ?? []);
 
 	const routes: TranslatedRoute[] = [...served];
-	// A problem without an address would disable all routes of its instance, so it is reported as a problem only if
-	// nothing is served, and otherwise as a warning.
+	// Report the problems of routers that have no route. A problem without an address disables all routes of its
+	// instance, so they are reported as a problem only if nothing is served, and otherwise as warnings.
 	if (served.length === 0) {
 		const problem =
 			problems.join("; ") ||
@@ -180,6 +185,7 @@ function buildTranslation(routers: readonly TranslatedRouter[], generalWarnings:
 				`Traefik router ${name}: its health check is not translated, because its port already has a different check`,
 		);
 
+	// Warnings that belong to no particular route are attached to the first one.
 	routes[0] = {
 		...first,
 		warnings: [
@@ -195,6 +201,8 @@ function buildTranslation(routers: readonly TranslatedRouter[], generalWarnings:
 	return {
 		routes,
 		checks,
+		// Balancers compare these routers with those of other containers. Only routers that serve or protect something
+		// matter.
 		routers: routers.flatMap((router) => {
 			const matches = router.matches.filter(({ host }) => !router.isLocal || host !== anyHost);
 			const isRelevant = router.protections.length > 0 || matches.some(({ isClaimed }) => isClaimed);
@@ -215,8 +223,8 @@ function byKey([a]: readonly [string, string], [b]: readonly [string, string]): 
 function groupSections(labels: Settings, kind: string): ReadonlyMap<string, Settings> {
 	const found = new Map<string, Map<string, string>>();
 	for (const [label, value] of labels) {
-		const [, own, name = "", key = ""] = sectionLabel.exec(label) ?? [];
-		if (own === kind) found.set(name, (found.get(name) ?? new Map<string, string>()).set(key, value));
+		const [, labelKind, name = "", key = ""] = sectionLabel.exec(label) ?? [];
+		if (labelKind === kind) found.set(name, (found.get(name) ?? new Map<string, string>()).set(key, value));
 	}
 	return found;
 }
@@ -229,6 +237,7 @@ function findStrayLabels(
 	labels: Settings,
 	routers: ReadonlyMap<string, Settings>,
 ): (router: string) => string | undefined {
+	// The key is the router that a label mentions. Under the key undefined, a problem applies to all routers.
 	const problems = new Map<string | undefined, string>();
 	for (const label of labels.keys()) {
 		const [, kind, , key = label] = sectionLabel.exec(label) ?? [];
@@ -236,7 +245,7 @@ function findStrayLabels(
 		if (findRow(kind === "services" ? table.service : table.container, key) !== undefined) continue;
 
 		const router = kind === undefined ? label.split(".").find((part) => routers.has(part)) : undefined;
-		problems.set(router, `traefik.${displayName(label)} is not known, and may have been meant to protect it`);
+		problems.set(router, `traefik.${displayName(label)} is not known, and may have been meant to protect this router`);
 	}
 
 	return (router) => problems.get(router) ?? problems.get(undefined);

@@ -8,7 +8,10 @@ export type Options = Readonly<Record<string, string>>;
 /** The labels of one router, service or middleware, keyed by the rest of their names in lower case. */
 export type Settings = ReadonlyMap<string, string>;
 
-/** The other containers on the same Docker host. Both functions return undefined if those containers disagree. */
+/**
+ * Looks up things that the other containers on the same Docker host define. Both functions return undefined if nothing
+ * is found, or if several containers have conflicting definitions.
+ */
 export interface Neighbours {
 	/** Returns a middleware by its name in lower case. */
 	middleware(name: string): Settings | undefined;
@@ -17,8 +20,8 @@ export interface Neighbours {
 }
 
 /**
- * Returns the rule for those of a container's routers that have none, and the router name to use if the container
- * defines no routers.
+ * Applies Traefik's default rule template to a container. Returns the rule for routers that have none, and the router
+ * name to use if the container defines no routers at all.
  */
 export type DefaultRule = (
 	container: Container,
@@ -29,6 +32,7 @@ export interface TraefikSettings {
 	readonly defaultRule: DefaultRule | undefined;
 	/** Maps the lower-case name of each entry point to `web` or `websecure`. */
 	readonly entryPoints: ReadonlyMap<string, string>;
+	/** The forward auth services: the name under which to register each, its container, and its port. */
 	readonly logins: readonly Readonly<Record<"service" | "container" | "port", string>>[];
 	/** Whether Traefik parsed rules only with the version 3 syntax. */
 	readonly isV3: boolean;
@@ -67,7 +71,9 @@ export interface Translation {
 	readonly network?: string | undefined;
 	/** The health checks, by port. */
 	readonly checks?: ReadonlyMap<number, TranslatedCheck>;
-	/** The routers that balancers compare with those of other containers. */
+	/**
+	 * The routers, which balancers compare with those of other containers so that no route bypasses their protections.
+	 */
 	readonly routers?: readonly (Router & { readonly port: number })[];
 	/** Additional Meta for each routed port. */
 	readonly meta?: Options;
@@ -113,8 +119,8 @@ export function metaByPort({
 
 				const { order, ...rest } = options;
 				for (const [name, value] of Object.entries(rest)) meta.set(`${prefix}_${name}`, value);
-				// The order is not stored as an option, because a balancer disables a route that has an option it does not
-				// know.
+				// The order of middlewares is stored under a separate key rather than as a route option, because an older
+				// balancer would not know that option, and would disable the route.
 				if (order !== undefined) warnings.set(orderMeta(prefix), order);
 				if (texts.length > 0) warnings.set(`warning_${prefix}`, warningText(texts));
 			}

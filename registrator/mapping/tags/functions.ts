@@ -47,9 +47,7 @@ export function tagFunctions(getDocument: (url: string) => Uint8Array): Template
 
 type StringMap = ReadonlyMap<string, string> | Readonly<Record<string, string>>;
 
-/**
- * Looks up a key in a string map. Such a map can take two forms in a template; see `values.ts` in the template engine.
- */
+/** Looks up a key in a string map, which the template engine represents as either a `Map` or a plain object. */
 function lookUpString(map: StringMap, key: string): string {
 	if (map instanceof Map) return map.get(key) ?? "";
 	return Object.hasOwn(map, key) ? ((map as Readonly<Record<string, string>>)[key] ?? "") : "";

@@ -22,7 +22,7 @@ test("returns the body", async () => {
 
 test.each([
 	["/none", "status 404"],
-	["/big", "more than 1048576 bytes"],
+	["/big", "the response has more than 1048576 bytes"],
 ])("%s: %s", async (path, reason) => {
 	await expect(httpDocument(base + path)).rejects.toMatchObject({
 		code: "TAGS_DOCUMENT_FAILED",

@@ -22,8 +22,8 @@ const retryDelayMs = 10_000;
 
 /**
  * Wraps `get` for many callers that need the same few documents. Concurrent calls for a URL share one request, and a
- * failure is cached for ten seconds. A server that hangs therefore delays all containers once, rather than each of them
- * in turn.
+ * failure is cached for ten seconds. If a server hangs, all containers therefore wait for one timeout together, instead
+ * of one timeout each.
  */
 export function sharedDocuments(
 	get: (url: string) => Promise<Uint8Array>,

@@ -88,12 +88,8 @@ const aliases: Readonly<Record<string, string>> = {
 export function fieldsWithAliases(value: InspectObject): [string, unknown][] {
 	return Object.entries(value).flatMap(([name, field]): [string, unknown][] => {
 		const alias = Object.hasOwn(aliases, name) ? aliases[name] : undefined;
-		return alias === undefined || alias in value
-			? [[name, field]]
-			: [
-					[name, field],
-					[alias, field],
-				];
+		const original: [string, unknown] = [name, field];
+		return alias === undefined || alias in value ? [original] : [original, [alias, field]];
 	});
 }
 
@@ -110,9 +106,12 @@ const bridgeFields = [
 ];
 
 /**
- * Returns Docker's inspect response with every field that a template can use. Engines omit fields that are not set, and
- * these get their zero value. API 1.52 also removed the network fields from `NetworkSettings`. They are copied from the
- * bridge network, as before, or else from the container's own network (for which older engines left them empty).
+ * Returns Docker's inspect response with every field that a template can use. Engines omit fields that are not set, so
+ * these are filled in with their zero values.
+ *
+ * API 1.52 also removed fields such as `IPAddress` from the top level of `NetworkSettings`. They are restored from the
+ * default bridge network, which is where older engines took them from. For a container outside that network, older
+ * engines left them empty, but here they come from the container's main network.
  */
 export function withKnownFields(inspect: unknown): InspectObject {
 	const container = asObject(inspect);

@@ -22,6 +22,7 @@ const documentsMax = 8;
  * Throws `TEMPLATE_PARSE`. Rendering throws `TEMPLATE_EXECUTE` or any error from `get`.
  */
 export function tagsTemplate(text: string, get: (url: string) => Promise<Uint8Array>): ForcedTags {
+	// Parsing needs only the names of the functions, so `httpGet` is a stub here.
 	const stubFunctions = tagFunctions(() => new Uint8Array());
 	const template = parse({ name: "tags", text, functions: stubFunctions });
 
@@ -81,6 +82,10 @@ function toTemplateData(inspect: unknown): GoValue {
 	return toGoValue(withKnownFields(inspect), "");
 }
 
+/**
+ * Converts a JSON value to the Go value that the original registrator's template would see. `name` is the field that
+ * holds it.
+ */
 function toGoValue(value: unknown, name: string): GoValue {
 	if (typeof value === "string" || typeof value === "number" || typeof value === "boolean") return value;
 
