@@ -6,6 +6,7 @@ import { formatPayload, type Message } from "./message.ts";
 import type { Receiver } from "./receivers.ts";
 
 const timeoutMs = 10_000;
+/** The longest delay that a receiver can request before a retry. */
 const waitMsMax = 3_600_000;
 
 /** Describes why a message could not be delivered. */
@@ -25,7 +26,7 @@ export async function sendMessage(
 	deps: Dependencies,
 ): Promise<SendFailure | undefined> {
 	const target = new URL(url);
-	// Discord otherwise reports success before it has stored the message.
+	// Without this parameter, Discord reports success before it has stored the message.
 	if (kind === "discord") target.searchParams.set("wait", "true");
 
 	try {
@@ -42,15 +43,20 @@ export async function sendMessage(
 	}
 }
 
+/**
+ * Returns undefined if the response means success. Otherwise it describes the failure, and whether a retry can help.
+ */
 function classifyReply(reply: Reply): SendFailure | undefined {
 	const { status, text } = reply;
 	if (status >= 200 && status < 300) return undefined;
 
 	const reason = `the receiver returned status ${status}`;
 	if (status < 400) return { reason: `${reason}; use the URL that it redirects to`, waitMs: undefined };
+	// A client error is permanent, except for 408 (Request Timeout) and 429 (Too Many Requests).
 	if (status < 500 && status !== 408 && status !== 429)
 		return { reason: `${reason}; check the URL, its prefix and its credentials`, waitMs: undefined };
 
+	// The receiver can request a delay in the `Retry-After` header. Discord also puts one, in seconds, into the body.
 	const nowMs = Date.now();
 	const headerWaitMs = (parseRetryAfter(reply, nowMs, waitMsMax) ?? nowMs) - nowMs;
 	const discordWaitMs = 1_000 * Number(/"retry_after":\s*(\d+(?:\.\d+)?)/.exec(text)?.[1] ?? 0);

@@ -13,7 +13,10 @@ export interface FlagSpec {
 	readonly usage: string;
 	/** Placeholder for the value in the help text (default: the kind of value). */
 	readonly placeholder?: string;
-	/** The value to use if the option is given without one. An explicit value then requires `=`, as with a `bool`. */
+	/**
+	 * Makes the option's value optional, and is the value to use if it is omitted. An explicit value must then be
+	 * attached with `=`, as with a `bool`.
+	 */
 	readonly alone?: string;
 	/** Other names of the same option, such as old ones; not shown in the help text. */
 	readonly aliases?: readonly string[];
@@ -37,11 +40,14 @@ export interface ParsedFlags<Specs extends FlagSpecs> {
 	 * order.
 	 */
 	readonly values: { readonly [Name in keyof Specs]?: FlagValue<Specs[Name]> };
-	/** Every option in the given order, for the few whose effect depends on the options before them. */
+	/**
+	 * Every option in command-line order, for the few whose effect depends on earlier options. `text` is the unparsed
+	 * value, and `alias` is the spelling that was used, if it differs from `name`.
+	 */
 	readonly inOrder: readonly { readonly name: keyof Specs & string; readonly text: string; readonly alias?: string }[];
 	/** The positional arguments. */
 	readonly rest: readonly string[];
-	/** Whether `-h`, `-help` or `--help` was given, unless `specs` defines them. */
+	/** Whether `-h`, `-help` or `--help` was given. It stays false if `specs` defines these as ordinary options. */
 	readonly help: boolean;
 }
 
@@ -57,6 +63,7 @@ export function parseFlags<const Specs extends FlagSpecs>(
 	specs: Specs,
 	{ anywhere = false }: { readonly anywhere?: boolean } = {},
 ): ParsedFlags<Specs> {
+	// Maps every accepted spelling, including aliases, to the option's name in `specs`.
 	const names = new Map<string, string>();
 	for (const [name, spec] of Object.entries(specs)) {
 		for (const spelling of [name, ...(spec.aliases ?? [])]) names.set(spelling, name);
@@ -75,10 +82,12 @@ export function parseFlags<const Specs extends FlagSpecs>(
 			break;
 		}
 
+		// Matches `-name` or `--name`, with an optional `=value`. Any other word is a positional argument.
 		const match = /^--?([^-=][^=]*)(?:=([\s\S]*))?$/.exec(word);
 		if (match === null && !anywhere) break;
 		position++;
-		if (match === null || (anywhere && /^-\.?\d/.test(word))) {
+		const isNegativeNumber = /^-\.?\d/.test(word);
+		if (match === null || (anywhere && isNegativeNumber)) {
 			positionals.push(word);
 			continue;
 		}
@@ -93,6 +102,7 @@ export function parseFlags<const Specs extends FlagSpecs>(
 			throw new DiscoError("FLAG_UNKNOWN", `unknown option -${spelling}${suggestion(spelling, names)}`);
 		}
 
+		// The value comes after `=` or, if the option requires a value, from the next word.
 		const spec = specs[name] as FlagSpec;
 		let text = match[2] ?? spec.alone;
 		if (text === undefined) {
@@ -151,7 +161,9 @@ function invalid(name: string, text: string, expected: string): DiscoError {
 	return new DiscoError("FLAG_VALUE_INVALID", `option -${name}: "${text}" is not ${expected}`);
 }
 
-/** Returns ` (did you mean -x?)` if a known name is within two edits of the unknown one. */
+/**
+ * Returns ` (did you mean -x?)` if a known name is within two edits of the unknown one, and otherwise an empty string.
+ */
 function suggestion(unknown: string, names: ReadonlyMap<string, string>): string {
 	const best = nearest(unknown, names.keys());
 	return best === undefined ? "" : ` (did you mean -${best}?)`;
@@ -168,6 +180,7 @@ export function flagsHelp(specs: FlagSpecs): string {
 			return [`  -${name}${suffix}`, spec.usage] as const;
 		});
 
+	// Limit the width of the left column. If an option does not fit, its description goes on the next line.
 	const width = Math.min(34, Math.max(...rows.map(([left]) => left.length)));
 	return rows
 		.map(([left, usage]) =>

@@ -5,8 +5,8 @@ const goTransportOption =
 	/-transport-(?:dial-keep-alive|max-idle-conns|tls-handshake-timeout)|^consul-transport-max-conns/;
 
 /**
- * Returns a warning for each given option that is deprecated or has no effect. The warnings omit values, which can be
- * secret.
+ * Returns a warning for each option on the command line that is deprecated, has no effect, or is overridden by a later
+ * occurrence. The warnings omit the values, which can be secret.
  */
 export function ignoredOptions(
 	given: readonly { readonly name: string; readonly text: string; readonly alias?: string }[],
@@ -21,7 +21,8 @@ export function ignoredOptions(
 		if (goTransportOption.test(name) || spec?.usage === noEffect)
 			return `option -${name} has no effect: it tunes Go's HTTP client`;
 
-		// Other options are often repeated on purpose, to override the defaults of a script.
+		// Warn about repetition only for options that specify an action, because the user probably expects all of those
+		// actions to happen. Other options are often repeated on purpose, to override the defaults of a script.
 		const isAction = name === "exec" || name === "file" || name === "on-change";
 		return isAction && lastTexts.get(name) !== text
 			? `option -${name} was given more than once; only the last value is used`

@@ -3,8 +3,12 @@ import type { Clock } from "../env/index.ts";
 import { errorCode } from "../errors.ts";
 
 /**
- * The result of a command. It is `unknown` if the command was killed or the tool was stopped while it ran, because a
- * service manager would still complete a restart that the command had requested.
+ * The result of a command that disco-template or disco-env ("the tool") runs after a change.
+ *
+ * - `applied`: the command succeeded.
+ * - `failed`: the command could not start, or exited with an error.
+ * - `unknown`: the command was killed, or the tool was stopped while it ran. The command may still have taken effect,
+ *   because a service manager would complete a restart that the command had already requested.
  */
 export type CommandOutcome = "applied" | "failed" | "unknown";
 
@@ -33,14 +37,15 @@ export function outcomeOfError(error: unknown): "failed" | "unknown" {
 
 /**
  * Decides whether and when the command for one change runs again. A failure is retried with backoff for ten minutes.
- * After an unknown outcome, only one more attempt follows.
+ * After an unknown outcome, only one more attempt follows, because the command may already have taken effect.
  */
 export class CommandAttempts {
 	readonly #settings: AttemptSettings;
 	readonly #backoff = new Backoff(pauses);
 	#firstFailureMs: number | undefined;
 	/**
-	 * The number of attempts since the first unknown outcome, including that one. Without retries, every attempt counts.
+	 * The number of attempts that count toward the limit: the first one with an unknown outcome, and all after it. If
+	 * retries are disabled, every attempt counts.
 	 */
 	#used: number;
 
@@ -65,7 +70,9 @@ export class CommandAttempts {
 	async end(outcome: "failed" | "unknown"): Promise<number | undefined> {
 		const { clock, retries, record } = this.#settings;
 
-		if (outcome === "unknown" || this.#used > 0 || !retries) this.#used++;
+		// `begin` has already stored this attempt as used. Undo that after a plain failure, which may be retried freely.
+		const countsTowardLimit = outcome === "unknown" || this.#used > 0 || !retries;
+		if (countsTowardLimit) this.#used++;
 		else await record?.write(0);
 
 		this.#firstFailureMs ??= clock.monotonicMs();
@@ -74,7 +81,10 @@ export class CommandAttempts {
 	}
 }
 
-/** Explains why a command is not run when the tool starts. `mark` is the path of the attempt record. */
+/**
+ * Explains why a command whose attempts are used up is not run again after a restart of the tool. `recordPath` is the
+ * file that stores the `AttemptRecord`.
+ */
 export function exhaustedText(mark: string): string {
 	return `its attempts for this change are used up, and it may not have succeeded; run it yourself and delete ${mark}, or wait for the next change`;
 }

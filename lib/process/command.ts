@@ -16,7 +16,9 @@ export interface Invocation {
 	readonly shown: string;
 }
 
-/** Matches the first word of a command line after `exec` and assignments such as `PASSWORD='a b'`. */
+/**
+ * Captures the program name in a command line, skipping any leading `exec` and assignments such as `PASSWORD='a b'`.
+ */
 const firstProgram = /^(?:exec\s+|\w+=(?:'[^']*'|"[^"\\`(]*"|[^\s'"\\`(])*\s+)*([\w./+-]+)(?=[\s;&|]|$)/;
 
 /**

@@ -12,6 +12,8 @@ const pollMs = 50;
 export async function stopDaemons(signal: NodeJS.Signals, timeoutMs: number, clock: Clock): Promise<void> {
 	if (!isProcessOne() || !hasProcessTable()) return;
 
+	// A daemon's parent has exited, so process 1 has adopted it. Only daemons that have a handler for the signal can shut
+	// down gracefully, so the others are not worth waiting for.
 	const adopted = listProcesses().filter(({ pid, parent }) => parent === 1 && pid !== process.pid);
 	const daemons = adopted.filter((daemon) => catches(daemon, signal));
 	for (const { pid } of daemons) signalProcess(pid, signal);

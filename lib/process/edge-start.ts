@@ -1,12 +1,16 @@
 /**
- * Names and messages shared by process 1 of disco-edge and the programs that it starts (docs/internals/handover.md).
+ * Defines the names and IPC messages that process 1 of disco-edge shares with the programs that it starts, such as the
+ * agent and the balancer. See docs/internals/handover.md.
  */
 
 import type { LocalContainers } from "../catalog/container-instances.ts";
 
+/** The environment variable in which process 1 passes the `EdgeStart` value to its programs. */
 export const edgeStartVariable = "DISCO_EDGE_START";
 
 /**
+ * The situation in which disco-edge starts its programs.
+ *
  * - `fresh`: nothing is serving on this machine yet.
  * - `resume`: an HAProxy is still serving, but the programs that managed it have just stopped.
  * - `upgrade`: like `resume`, but another container takes over if this one fails.
@@ -35,15 +39,20 @@ export interface HaproxyCommand {
 	readonly env: Readonly<Record<string, string>>;
 }
 
+/** A message from process 1 to the balancer. */
 export type ToBalancer =
+	// The containers on this machine, in response to `next-containers`.
 	| { readonly kind: "containers"; readonly containers: LocalContainers }
 	/** The new HAProxy is now the only one that is listening. */
 	| { readonly kind: "haproxy-started" }
-	/** With `release`, another balancer takes over. With `stop`, there is no successor. */
+	/** The balancer must exit. With `release`, another balancer takes over. With `stop`, there is no successor. */
 	| { readonly kind: "exit"; readonly reason: "release" | "stop" };
 
+/** A message from the balancer to process 1. */
 export type FromBalancer =
+	// Requests the next `containers` message.
 	| { readonly kind: "next-containers" }
+	// Asks process 1 to start HAProxy with this command.
 	| { readonly kind: "start-haproxy"; readonly command: HaproxyCommand; readonly ports: string }
 	/**
 	 * Contains one line for each route that is new or whose certificate has changed. The first message may have no lines.

@@ -15,7 +15,7 @@ export interface EnvironmentFilter {
 	readonly deny: readonly string[];
 }
 
-/** Passes all variables. */
+/** A filter that passes all variables. */
 export const everyVariable: EnvironmentFilter = { pristine: false, custom: [], allow: [], deny: [] };
 
 type Entries<Value> = Iterable<readonly [name: string, value: Value]>;
@@ -50,6 +50,7 @@ function nameFilter(filter: EnvironmentFilter, globs: GlobDialect): (name: strin
 	if (filter.pristine) return () => false;
 	const allow = filter.allow.map((glob) => globExpression(glob, globs));
 	const deny = filter.deny.map((glob) => globExpression(glob, globs));
+
 	return (name) =>
 		(allow.length === 0 || allow.some((glob) => glob.test(name))) && !deny.some((glob) => glob.test(name));
 }

@@ -26,7 +26,7 @@ export async function tryFlock(path: string): Promise<number | "taken" | undefin
 	if (exitCode === 0) return descriptor;
 
 	closeSync(descriptor);
-	// If the lock is taken, `flock` prints nothing. That matters because BusyBox also exits with 1 if the file system
-	// does not support locks.
+	// Exit code 1 alone does not prove that the lock is taken, because BusyBox's `flock` also exits with 1 if the file
+	// system does not support locks. In that case it prints an error, whereas it prints nothing for a taken lock.
 	return exitCode === 1 && errorOutput === "" ? "taken" : undefined;
 }

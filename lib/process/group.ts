@@ -16,9 +16,9 @@ export function signalProcess(pid: number, signal: NodeJS.Signals): void {
 	}
 }
 
-/** Sends a signal to every process in the group. Does nothing if all of them have exited. */
+/** Sends a signal to every process in the group whose leader has this PID. Does nothing if all of them have exited. */
 export function signalGroup(leader: number, signal: NodeJS.Signals): void {
-	// Windows has no process groups.
+	// A negative PID addresses a process group. Windows has no process groups, so only the leader is signalled there.
 	signalProcess(process.platform === "win32" ? leader : -leader, signal);
 }
 
@@ -45,9 +45,11 @@ export function waitForGroupExit(leader: number, timeoutMs: number, clock: Clock
  */
 export function isGroupRunning(leader: number): boolean {
 	try {
+		// Signal 0 is not delivered. It only checks that the group has members, which may be zombies.
 		process.kill(-leader, 0);
 	} catch {
 		return false;
 	}
+
 	return !hasProcessTable() || listProcesses().some(({ group }) => group === leader);
 }

@@ -1,6 +1,8 @@
 import { processFile } from "./process-table.ts";
 
-/** Linux limits each argument and each `NAME=VALUE` to 32 pages, including the final NUL. */
+/**
+ * Linux limits the size of each argument and each `NAME=VALUE` variable to 32 memory pages, including the final NUL.
+ */
 export const stringBytesMax = 128 * 1024;
 
 /** Each argument and variable also needs a pointer. */
@@ -15,7 +17,7 @@ export function totalBytes(strings: readonly string[]): number {
 
 /**
  * Returns the combined size limit for the arguments and variables of a new program. On Linux, it is a quarter of the
- * stack size.
+ * stack size limit, but at least 128 KiB and at most 6 MiB.
  */
 export function totalBytesMax(): number {
 	if (process.platform === "darwin") return macosTotalBytesMax;

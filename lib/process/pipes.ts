@@ -8,6 +8,7 @@ import { isMainThread } from "node:worker_threads";
 export interface Pipe {
 	/** The child's descriptor. The caller closes it once the child has started. */
 	readonly childEnd: number;
+	/** The end of the pipe that this process reads from or writes to. */
 	readonly ownEnd: Socket;
 }
 
@@ -21,8 +22,9 @@ const shellMsMax = 5_000;
 const failurePauseMs = 60_000;
 
 /**
- * Each command in the pipeline prints its process ID and keeps its input pipe open as descriptor 5 until the shell's
- * own input is closed.
+ * A shell script that creates the pipes by running one long pipeline. Each `hold` command in the pipeline keeps its
+ * input pipe open as descriptor 5, and prints its process ID so that we can open `/proc/PID/fd/5`. It then waits until
+ * we close the shell's standard input.
  */
 const script = `hold() { exec 5<&0; read -r pid rest </proc/self/stat; echo "$pid" >&4; read -r end <&3; }
 exec 3<&0 4>&1
@@ -34,17 +36,17 @@ let creating: Promise<void> | undefined;
 let failedAtMs = Number.NEGATIVE_INFINITY;
 
 /**
- * Returns a real pipe for a child's input or output. Node only creates sockets, and Linux does not let a script open
- * those as `/dev/stdin`, `/dev/stdout` or `/dev/stderr`. So a shell creates the pipes, and we open them through
- * `/proc`. Named pipes would not work: they need a writable directory, and opening one blocks once its writer has
- * closed it.
+ * Returns a real pipe for a child's input or output. Node's "pipes" are actually sockets, and Linux does not let a
+ * script open a socket as `/dev/stdin`, `/dev/stdout` or `/dev/stderr`. So a shell creates the pipes, and we open them
+ * through `/proc`. Named pipes would not work: they need a writable directory, and opening one blocks once its writer
+ * has closed it.
  *
- * Returns undefined on other systems, where sockets can be opened that way, and if no shell, `/proc` or free descriptor
- * is available. The caller then falls back to Node's sockets.
+ * Returns undefined on systems other than Linux, where scripts can open sockets that way, and also if no shell, `/proc`
+ * or free descriptor is available. The caller then falls back to Node's sockets.
  */
 export async function openPipe(use: "input" | "output"): Promise<Pipe | undefined> {
-	// When a worker thread exits, it closes every descriptor that it opened, even one that a socket has already closed
-	// and whose number has been reused.
+	// Worker threads get no real pipes. When a worker exits, Node closes every descriptor that the worker opened, even
+	// one that a socket has already closed and whose number now belongs to another file.
 	if (process.platform !== "linux" || !isMainThread) return undefined;
 
 	while (unused.length === 0 && performance.now() - failedAtMs > failurePauseMs) {
@@ -61,6 +63,7 @@ export async function openPipe(use: "input" | "output"): Promise<Pipe | undefine
 	const readEnd = unused.pop();
 	if (readEnd === undefined) return undefined;
 
+	// Opening a pipe's read end through `/proc` in write mode yields its write end.
 	let writeEnd: number;
 	try {
 		writeEnd = openSync(`/proc/self/fd/${readEnd}`, constants.O_WRONLY);
@@ -75,6 +78,7 @@ export async function openPipe(use: "input" | "output"): Promise<Pipe | undefine
 	return { childEnd: isInput ? readEnd : writeEnd, ownEnd };
 }
 
+/** Creates a batch of pipes, and adds their read ends to `spareReadEnds`. */
 async function createPipes(): Promise<void> {
 	const shell = spawn("/bin/sh", ["-c", script], { env: {}, stdio: ["pipe", "pipe", "ignore"], detached: true });
 	const closed = new Promise((resolve) => shell.on("close", resolve).on("error", resolve));
@@ -97,7 +101,7 @@ async function createPipes(): Promise<void> {
 		clearTimeout(timer);
 		shell.stdin.destroy();
 		shell.stdout.resume();
-		// A pipe cannot reach EOF while the shell still has it open.
+		// Wait for the shell to exit, because a pipe cannot reach EOF while the shell still has it open.
 		await closed;
 	}
 

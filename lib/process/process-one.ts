@@ -1,7 +1,10 @@
 import { existsSync } from "node:fs";
 import { processFile } from "./process-table.ts";
 
-/** The environment variable that tells this program that its parent, process 1, is our reaper shell. */
+/**
+ * The environment variable that tells this program that its parent, process 1, is the shell that `becomeReaper`
+ * started. That shell is the reaper: it collects exited orphan processes, which Node cannot do.
+ */
 export const reaperMark = "DISCO_ENV_REAPER";
 
 /** The warning to log if the program is still process 1 after `becomeReaper`. */
@@ -9,11 +12,13 @@ export const zombieWarning =
 	"orphaned processes in this container are not reaped when they exit; start the container with docker run --init, or use Node 22.15 or newer and an image with a shell";
 
 /**
- * Returns a shell script that performs the duties of process 1. It reaps every process that has exited, including
- * adopted ones (a shell's `wait` does that), forwards signals, and exits with the program's exit code. It calls `wait`
- * in a loop, because `wait` returns early when a signal arrives.
+ * Returns a shell script that performs the duties of process 1. It starts the program, reaps every process that has
+ * exited, including adopted ones (a shell's `wait` does that), forwards signals, and exits with the program's exit
+ * code. It calls `wait` in a loop, because `wait` returns early when a signal arrives; the variable `came` records
+ * that.
  *
- * In a terminal, the program receives Ctrl-C directly, so the script forwards SIGINT only if `repeatsInterrupt` is set.
+ * In a terminal, the program receives Ctrl-C directly, so the script forwards SIGINT there only if `forwardsInterrupt`
+ * is set.
  */
 export function reaperScript(repeatsInterrupt: boolean): string {
 	return `
@@ -41,6 +46,7 @@ let isBelowReaper = false;
  * processes. Returns only if this is not process 1, or if it cannot be replaced (an older Node, or no shell).
  */
 export function becomeReaper(name: string, { repeatsInterrupt }: { readonly repeatsInterrupt: boolean }): void {
+	// The variable is set if this is the second start of the program, as a child of the reaper shell.
 	if (process.env[reaperMark] !== undefined) {
 		isBelowReaper = process.ppid === 1;
 		delete process.env[reaperMark];
@@ -55,7 +61,10 @@ export function becomeReaper(name: string, { repeatsInterrupt }: { readonly repe
 	execve(shell, ["sh", "-c", reaperScript(repeatsInterrupt), name, ...words], { ...process.env, [reaperMark]: "1" });
 }
 
-/** Returns whether the container started this program as its process 1. */
+/**
+ * Returns whether the container started this program as its process 1, even if the reaper shell has since taken that
+ * PID.
+ */
 export function isProcessOne(): boolean {
 	return process.pid === 1 || isBelowReaper;
 }
@@ -70,13 +79,17 @@ export function isMainProcess(): boolean {
 	return process.ppid === 1 && processFile(1, "cmdline").split("\0")[1] === "--";
 }
 
-/** Returns the stop signals of the nginx and HAProxy images, if this is a container's main process. */
+/**
+ * Returns the signals with which Docker stops containers of the nginx image (SIGQUIT) and the HAProxy image (SIGUSR1).
+ * Returns an empty list unless this is a container's main process, because only that process receives them.
+ */
 export function imageStopSignals(): readonly NodeJS.Signals[] {
 	return isMainProcess() ? ["SIGQUIT", "SIGUSR1"] : [];
 }
 
 /**
- * Restores, from process 1, the variables that the shell dropped because their names are not valid shell identifiers.
+ * Restores the environment variables that the reaper shell did not pass on because their names are not valid shell
+ * identifiers. They are still in the shell's own `/proc/1/environ`.
  */
 function restoreVariables(): void {
 	const entries = Buffer.from(processFile(1, "environ"), "latin1").toString("utf8").split("\0");

@@ -6,14 +6,17 @@ export interface ProcessInfo {
 	readonly pid: number;
 	/** Identifies the process even if the system reuses its PID. */
 	readonly id: string;
+	/** The PID of the parent. */
 	readonly parent: number;
+	/** The ID of the process group. */
 	readonly group: number;
 	/** The start time, in clock ticks since boot. */
 	readonly startTicks: number;
 	/** False for a zombie. In a container without an init process, zombies remain until the container stops. */
 	readonly isAlive: boolean;
-	/** The name of the program, which its workers share. */
+	/** The name of the program. Worker processes that it forks have the same name. */
 	readonly name: string;
+	/** The signals that the process blocks, ignores and has a handler for. Each mask has one bit per signal. */
 	readonly blockedMask: number;
 	readonly ignoredMask: number;
 	readonly caughtMask: number;
@@ -30,12 +33,13 @@ export function listProcesses(): readonly ProcessInfo[] {
 	return pids.flatMap((pid) => readProcess(Number(pid)) ?? []).filter(({ isAlive }) => isAlive);
 }
 
-/** Returns undefined if the process does not exist. */
+/** Reads a process's entry in `/proc`. Returns undefined if the process does not exist. */
 export function readProcess(pid: number): ProcessInfo | undefined {
 	const stat = processFile(pid, "stat");
 	if (stat === "") return undefined;
 
-	// The second field is the name in parentheses, which can contain any character. Field numbers follow proc(5).
+	// Field 2 is the name in parentheses, which can contain any character, so split only the text after it. `field` takes
+	// the field numbers of proc(5).
 	const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
 	const field = (number: number) => Number(fields[number - 3]);
 	const isZombie = fields[0] === "Z" || fields[0] === "X";
@@ -47,7 +51,7 @@ export function readProcess(pid: number): ProcessInfo | undefined {
 		parent: field(4),
 		group: field(5),
 		startTicks: field(22),
-		// Ports stay open until the last thread has exited.
+		// The main thread can be a zombie while other threads still run and keep the process's ports open.
 		isAlive: !isZombie || hasOtherThreads,
 		name: stat.slice(stat.indexOf("(") + 1, stat.lastIndexOf(")")),
 		blockedMask: field(32),
@@ -56,6 +60,7 @@ export function readProcess(pid: number): ProcessInfo | undefined {
 	};
 }
 
+/** Returns whether the process has a handler for the signal. */
 export function catches({ caughtMask }: ProcessInfo, signal: NodeJS.Signals): boolean {
 	return (caughtMask & signalBit(signal)) !== 0;
 }

@@ -1,8 +1,11 @@
 /**
- * Chooses which processes in a tree receive a signal. A server manages its own workers, so we must not signal those.
- * Most wrappers around a server, such as `flock` and `su`, can be recognized in `/proc`, because they have no handler
- * for the signal. Only wrappers that catch signals without reliably forwarding them must be recognized by name: shells,
- * package managers and runners.
+ * Chooses which processes in a tree receive a signal. The program that must get the signal often runs below wrappers,
+ * which are processes that only start it and wait for it. Below the program, there may be workers. A server manages its
+ * workers itself, so we must not signal those.
+ *
+ * Most wrappers, such as `flock`, can be recognized in `/proc`, because they have no handler for the signal. Only
+ * wrappers that catch signals without reliably forwarding them must be recognized by name: shells, package managers and
+ * runners such as `make`.
  */
 import { basename } from "node:path";
 import { blocks, catches, ignores, type ProcessInfo, processFile } from "./process-table.ts";
@@ -16,8 +19,9 @@ const runnerName = /^(?:make|go|time)$/;
 const impatientName = /^(?:su|runuser)$/;
 const packageManagerName = /^(?:npm|npx|pnpm|yarn)(?:-cli)?(?:\.c?js)?$/;
 
+/** Classifies a process by its name. `program` is any process that is not one of the known kinds of wrappers. */
 function classifyProcess({ pid }: ProcessInfo): "shell" | "runner" | "package manager" | "program" {
-	// npm replaces its arguments with a title such as "npm start".
+	// Split at spaces as well as at NULs, because npm replaces its arguments with a title such as "npm start".
 	const words = processFile(pid, "cmdline").split(/[\0 ]/, 2);
 	const [first = "", second = ""] = words.map((word) => basename(word));
 	const name = first === "node" || first === "busybox" ? second : first;
@@ -27,11 +31,15 @@ function classifyProcess({ pid }: ProcessInfo): "shell" | "runner" | "package ma
 	return packageManagerName.test(name) ? "package manager" : "program";
 }
 
+/** Returns whether the process is one of the wrappers that we recognize by name. */
 export function isWrapper(member: ProcessInfo): boolean {
 	return classifyProcess(member) !== "program";
 }
 
-/** Returns whether a wrapper must not receive a termination signal, because it would not let its program finish. */
+/**
+ * Returns whether the process is a wrapper that would kill its child soon after a termination signal. It must not
+ * receive such a signal, because its child could not finish shutting down.
+ */
 export function isImpatient(member: ProcessInfo, tree: Tree): boolean {
 	return impatientName.test(member.name) && childrenOf(member, tree).length > 0;
 }
@@ -47,10 +55,12 @@ export function maySuspend(member: ProcessInfo, tree: Tree): boolean {
 
 /** Returns whether a shell script appears to have a `trap` for the signal. */
 function hasTrap(shell: ProcessInfo, signal: NodeJS.Signals): boolean {
-	// With a trap for EXIT, bash catches every fatal signal, and then dies from it.
+	// If a script has a trap for EXIT, bash catches every fatal signal, runs that trap, and then dies. A handler for a
+	// signal as unusual as SIGXCPU reveals this case, in which the handlers say nothing about the script's other traps.
 	if (catches(shell, "SIGXCPU")) return false;
 
-	// Shells always catch SIGINT. Scripts that trap it also trap SIGTERM.
+	// Shells always catch SIGINT, so that handler does not prove a trap. Scripts that trap SIGINT also trap SIGTERM, so
+	// check that handler too.
 	return catches(shell, signal) && (signal !== "SIGINT" || catches(shell, "SIGTERM"));
 }
 
@@ -64,8 +74,9 @@ function isImmune(member: ProcessInfo, signal: NodeJS.Signals): boolean {
 }
 
 /**
- * Returns the children of a program that has no handler for the signal. If it is a server in the middle of a reload,
- * its workers are excluded.
+ * Returns the programs that a process without a handler for the signal may be wrapping: its children. A process that
+ * blocks or ignores the signal may instead be a server in the middle of a reload, so its workers, which have the same
+ * name, are excluded.
  */
 function wrappedBy(member: ProcessInfo, tree: Tree, signal: NodeJS.Signals): Tree {
 	const children = childrenOf(member, tree);
@@ -79,15 +90,16 @@ export function findRoots(tree: Tree): Tree {
 }
 
 /**
- * Returns the processes that should receive a stop signal: the wrappers and the programs directly below them. A script
- * with a trap stops its own programs.
+ * Returns the processes that should receive a stop signal: the wrappers and the programs directly below them. If a
+ * shell script has a trap for the signal, only the shell is signalled, because the script stops its programs itself.
  */
 export function stopRecipients(root: ProcessInfo, tree: Tree, signal: NodeJS.Signals): Tree {
 	const kind = classifyProcess(root);
 	if (kind === "shell" && hasTrap(root, signal)) return [root];
 
 	if (kind === "program") {
-		// If the signal kills a wrapper, its programs get the signal as orphans.
+		// A process that is immune to the signal may be a wrapper, so signal its children too. If the signal kills a
+		// wrapper instead, its children become orphans, and are signalled later.
 		const wrapped = isImmune(root, signal) ? wrappedBy(root, tree, signal) : [];
 		return [root, ...wrapped.flatMap((child) => stopRecipients(child, tree, signal))];
 	}
@@ -101,8 +113,8 @@ export function stopRecipients(root: ProcessInfo, tree: Tree, signal: NodeJS.Sig
 }
 
 /**
- * Returns the programs that handle a reload signal. Excludes the wrappers and log filters around them, which the signal
- * would kill.
+ * Returns the programs that should receive a reload signal. `child` is the process that we started. Excludes the
+ * wrappers and log filters around the programs, which the signal would kill.
  */
 export function reloadRecipients(child: ProcessInfo, tree: Tree, signal: NodeJS.Signals): Tree {
 	const daemons = findRoots(tree).filter((root) => root !== child);
@@ -111,13 +123,15 @@ export function reloadRecipients(child: ProcessInfo, tree: Tree, signal: NodeJS.
 		const kind = classifyProcess(member);
 		if (handlesReload(member, signal)) return [member];
 
+		// Search below this process. Daemons have no parent in the tree, so they count as started by `child`.
 		const children = kind === "program" ? wrappedBy(member, tree, signal) : childrenOf(member, tree);
 		const started = [...children, ...(member === child ? daemons : [])];
 		const programs = started.flatMap(findPrograms);
 		const handlers = programs.filter((program) => catches(program, signal));
 		if (handlers.length > 0) return handlers;
 
-		// A program may also wait for the signal without a handler.
+		// No process below has a handler. A program may also wait for the signal without a handler, so signal this process
+		// if it could be such a program, or if there is no other candidate.
 		const mayHandle = kind === "program" || (kind === "shell" && catches(member, signal));
 		return mayHandle || programs.length === 0 ? [member] : programs;
 	}
@@ -126,8 +140,8 @@ export function reloadRecipients(child: ProcessInfo, tree: Tree, signal: NodeJS.
 }
 
 /**
- * Returns whether the process has a handler for the reload signal. A wrapper without one may still be about to start
- * its program.
+ * Returns whether the process is a program with a handler for the reload signal, or a shell script with a trap for it.
+ * Other wrappers do not count, because they may not have started their program yet.
  */
 export function handlesReload(member: ProcessInfo, signal: NodeJS.Signals): boolean {
 	const kind = classifyProcess(member);

@@ -29,11 +29,12 @@ export async function runCommand(
 	const { file, args, shown } = invocation;
 	const { execa } = await import("execa");
 
+	// To capture the output, prefer a real pipe, and fall back to execa's own.
 	const pipe = options.capture === true ? await openPipe("output") : undefined;
 	const target = pipe?.childEnd ?? "pipe";
 	const child = execa(file, args, {
 		...(options.capture === true
-			? // execa's types only allow descriptors up to 9.
+			? // The casts are needed because execa's types only allow descriptors up to 9.
 				{ stdin: "ignore", stdout: target as "pipe", stderr: target as "pipe", all: true, maxBuffer: capturedLengthMax }
 			: { stdio: "inherit" }),
 		env: options.environment,

@@ -2,13 +2,14 @@ import { accessSync, closeSync, constants, existsSync, openSync, readSync, statS
 import { delimiter, join } from "node:path";
 import type { Invocation } from "./command.ts";
 
-/** Linux reads this much of a script's first line. */
+/** Linux reads only this many bytes of a script's first line when it looks for the interpreter. */
 const firstLineBytes = 256;
 /** Shells search these directories if `PATH` is not set. */
 const defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
 /**
- * Returns `; CAUSE AND REMEDY` if a common mistake explains why a program cannot start, and an empty string otherwise.
+ * Returns advice to append to an error message, starting with `; `, if a common mistake explains why a program cannot
+ * start. Returns an empty string otherwise. `path` is the value of `PATH`.
  */
 export function startAdvice(program: string, path: string | undefined): string {
 	const file = candidatesFor(program, path).find(isFile);
@@ -19,6 +20,7 @@ export function startAdvice(program: string, path: string | undefined): string {
 	return interpreterAdvice(file);
 }
 
+/** Returns advice if the file is a script whose `#!` line is unusable, and an empty string otherwise. */
 function interpreterAdvice(file: string): string {
 	const firstLine = isAllowed(file, constants.R_OK) ? readFirstLine(file) : "";
 	const interpreter = /^#!\s*(\S+)/.exec(firstLine)?.[1];
@@ -29,14 +31,17 @@ function interpreterAdvice(file: string): string {
 }
 
 /**
- * Like `startAdvice`, but only for the exit statuses with which a shell or `env` reports that it could not start a
- * program.
+ * Like `startAdvice`, but for a command that has exited. Returns advice only for statuses 126 and 127, with which a
+ * shell or `env` reports that it could not start a program.
  */
 export function exitAdvice({ program }: Invocation, status: number | null, path: string | undefined): string {
 	return status === 126 || status === 127 ? startAdvice(program, path) : "";
 }
 
-/** Returns the reason why a program clearly cannot start, or undefined if there is no obvious problem. */
+/**
+ * Checks a program without starting it. Returns the reason why it clearly cannot start, or undefined if there is no
+ * obvious problem.
+ */
 export function startObstacle(program: string, path: string | undefined): string | undefined {
 	if (process.platform === "win32") return undefined;
 
@@ -50,8 +55,8 @@ export function startObstacle(program: string, path: string | undefined): string
 }
 
 /**
- * Like `startObstacle`, but for a command. The first word of a command line may be a shell builtin, so a word without a
- * slash is checked only if it was a file at the previous start (`wasFile`).
+ * Like `findStartProblem`, but for a command. The first word of a shell command line may be a builtin, for which no
+ * file exists. So a word without a slash is checked only if it was a file at the previous start (`wasFile`).
  */
 export function commandObstacle(
 	{ program, shell }: Invocation,

@@ -30,7 +30,7 @@ export async function startScript(
 		readonly env?: Readonly<Record<string, string | undefined>>;
 		/** The text to write to its standard input (default: none). */
 		readonly input?: string;
-		/** Whether it inherits our own output streams instead of writing to `outputs`. */
+		/** Whether it inherits the output streams of this process. `outputs` is then empty. */
 		readonly sharesOutput?: boolean;
 	} = {},
 ): Promise<Script> {
@@ -38,13 +38,15 @@ export async function startScript(
 	const inPipe = input === undefined ? undefined : await openPipe("input");
 	const outPipe = sharesOutput ? undefined : await openPipe("output");
 	const pipes = [inPipe, outPipe].filter((pipe) => pipe !== undefined);
+
 	const stdin = input === undefined ? "ignore" : (inPipe?.childEnd ?? "pipe");
 	const output = sharesOutput ? "inherit" : (outPipe?.childEnd ?? "pipe");
 
 	let child: ChildProcess;
 	try {
 		child = spawn(file, args, { env: { ...env }, detached: true, stdio: [stdin, output, output] });
-		// Keep this listener, because later errors are harmless but would otherwise crash our process.
+		// The error listener stays attached after the start. Later errors are harmless, but without a listener they would
+		// crash this process.
 		await once(child.on("error", ignore), "spawn");
 	} catch (error) {
 		for (const { ownEnd } of pipes) ownEnd.destroy();
@@ -54,7 +56,7 @@ export async function startScript(
 	}
 
 	const writer = inPipe?.ownEnd ?? child.stdin;
-	// A script may exit without reading its input.
+	// Ignore write errors, because a script may exit without reading its input.
 	writer?.on("error", ignore).write(input ?? "", () => writer.destroy());
 	child.once("exit", () => writer?.destroy());
 

@@ -21,9 +21,9 @@ export interface ChildEnd {
 export type StopScope =
 	/** All processes that the program has started, including daemons. */
 	| "tree"
-	/** Like `tree`, but without daemons, for commands that may start them on purpose. */
+	/** Like `tree`, but daemons keep running. Use it for commands that may start daemons on purpose. */
 	| "descendants"
-	/** The child, or the process group of a command line, as in consul-template. */
+	/** Only the child or, for a shell command line, its process group, as in consul-template. */
 	| "group"
 	/** Like `group`, but only while the child is running, as in envconsul. */
 	| "child";
@@ -31,7 +31,8 @@ export type StopScope =
 /** How a program is signalled and stopped. */
 export interface StopSpec {
 	/**
-	 * A shell command line runs in its own process group. Other programs stay in ours, so that they keep the terminal.
+	 * Whether the program is a shell command line, which runs in a separate process group. Other programs stay in our
+	 * group, so that they can use the terminal.
 	 */
 	readonly shell: boolean;
 	readonly scope: StopScope;
@@ -54,7 +55,8 @@ export interface ProgramSpec extends StopSpec {
 const pollMsMin = 20;
 const pollMsMax = 250;
 /**
- * After this time, a program is signalled even if it has no handler, because it may wait for signals in another way.
+ * How long a reload waits for the program to install a signal handler. After that, the signal is sent anyway, because
+ * the program may wait for signals without a handler.
  */
 const handlerMsMax = 5_000;
 /** Limits the wait after SIGKILL, which cannot kill another user's process or one that is blocked on a broken disk. */
@@ -79,6 +81,7 @@ export class SupervisedProgram {
 	/** The last signal that asked the program to exit, and a promise for its delivery. */
 	#termination: { readonly signal: NodeJS.Signals; readonly sent: Promise<void> } | undefined;
 	#stopped: Promise<void> | undefined;
+	// Whether the program had a handler for the reload signal when we last checked.
 	#hadHandler = false;
 	/** Until this time, a signal that we have forwarded may still make the program exit. */
 	#undecidedUntilMs = Number.NEGATIVE_INFINITY;
@@ -92,8 +95,12 @@ export class SupervisedProgram {
 		return new SupervisedProgram(child, spec, clock);
 	}
 
-	/** Takes over a child that the caller has just started in its own session and with its own standard streams. */
+	/**
+	 * Takes over a child that the caller has just started in a separate session, with standard streams that the caller
+	 * manages.
+	 */
 	static adopt(child: ChildProcess, spec: Omit<StopSpec, "shell">, clock: Clock): SupervisedProgram {
+		// `shell` is set because the child leads its process group, just like a shell command line.
 		return new SupervisedProgram(child, { ...spec, shell: true }, clock);
 	}
 
@@ -111,9 +118,10 @@ export class SupervisedProgram {
 		});
 
 		const direct = { pid: this.pid, leadsGroup: spec.shell, hasExited: () => this.hasExited };
-		const followsTree = (spec.scope === "tree" || spec.scope === "descendants") && hasProcessTable();
-		const info = followsTree ? readProcess(this.pid) : undefined;
-		this.#processes = info === undefined ? childOrGroup(direct, spec.scope !== "child") : new ProcessTree(direct, info);
+		const tracksTree = (spec.scope === "tree" || spec.scope === "descendants") && hasProcessTable();
+		const info = tracksTree ? readProcess(this.pid) : undefined;
+		const outlivesChild = spec.scope !== "child";
+		this.#processes = info === undefined ? childOrGroup(direct, outlivesChild) : new ProcessTree(direct, info);
 	}
 
 	get hasExited(): boolean {
@@ -158,7 +166,8 @@ export class SupervisedProgram {
 	 */
 	async reload(signal: NodeJS.Signals): Promise<boolean> {
 		const clock = this.#clock;
-		// HAProxy also has no handler while it is still busy with the previous reload.
+		// If the program has had a handler before, count the wait from now instead of from its start, because HAProxy has
+		// no handler while it is still busy with the previous reload.
 		const deadlineMs = (this.#hadHandler ? clock.monotonicMs() : this.#startedAtMs) + handlerMsMax;
 
 		for (let pollMs = pollMsMin; !this.hasExited; pollMs = nextPollMs(pollMs)) {
@@ -181,8 +190,8 @@ export class SupervisedProgram {
 	}
 
 	/**
-	 * Stops the processes that an exited child left behind, if the child was asked to exit or crashed. Otherwise it left
-	 * them running on purpose.
+	 * Stops the processes that an exited child left behind, if the child was asked to exit or crashed. Otherwise we
+	 * assume that the child left them running on purpose.
 	 */
 	async cleanUp(): Promise<void> {
 		const hasCrashed = this.#end?.code !== 0 && this.#spec.scope === "tree";
@@ -194,6 +203,10 @@ export class SupervisedProgram {
 		this.#processes.kill();
 	}
 
+	/**
+	 * Asks the program to exit. A program in our process group has already received a signal that came from the terminal,
+	 * and must not get it twice.
+	 */
 	#terminate(signal: NodeJS.Signals): void {
 		const sentByTerminal = hasOwnSession(this.#spec) ? Promise.resolve(false) : wasSentByTerminal(signal);
 		const sent = sentByTerminal.then((isFromTerminal) => this.#processes.terminate(signal, isFromTerminal));
@@ -204,16 +217,18 @@ export class SupervisedProgram {
 		const { killTimeoutMs } = this.#spec;
 		const processes = this.#processes;
 
+		// If the child has already exited on request, its remaining processes are shutting down and need no new signal.
 		const isShuttingDown = this.hasExited && this.wasAskedToExit;
 		if (!isShuttingDown && killSignal !== undefined) this.#terminate(killSignal);
 		await this.#termination?.sent;
 
 		await this.#whileRunning(killTimeoutMs, (elapsedMs) => {
 			const signal = this.#termination?.signal;
-			if (signal !== undefined) processes.terminateRest(signal, elapsedMs > killTimeoutMs / 2);
+			const isOverdue = elapsedMs > killTimeoutMs / 2;
+			if (signal !== undefined) processes.terminateRest(signal, isOverdue);
 		});
 
-		// envconsul does not wait for the process that it has killed.
+		// Kill whatever is left. The `child` scope imitates envconsul, which does not wait for the killed process to exit.
 		if (this.#spec.scope === "child") processes.kill();
 		else await this.#whileRunning(killedMsMax, () => processes.kill());
 	}
@@ -235,14 +250,17 @@ export class SupervisedProgram {
 }
 
 /**
- * Returns whether a signal sent to the tool could be a request to stop. SIGUSR1 is the stop signal of the HAProxy
- * image.
+ * Returns whether a signal sent to this process could be a request to stop. For a container's main process, that
+ * includes SIGUSR1, which is the stop signal of the HAProxy image.
  */
 export function mayMeanStop(signal: NodeJS.Signals, killSignal: NodeJS.Signals | undefined): boolean {
 	return terminationSignals.has(signal) || signal === killSignal || (signal === "SIGUSR1" && isMainProcess());
 }
 
-/** Under `nohup`, a program needs its own session, because Node cannot let it inherit the ignored SIGHUP. */
+/**
+ * Returns whether the program runs in a separate session. Under `nohup`, it needs one to survive the closing of the
+ * terminal, because Node cannot start it with SIGHUP ignored.
+ */
 function hasOwnSession({ shell }: StopSpec): boolean {
 	return shell || isUnderNohup();
 }
@@ -254,11 +272,13 @@ function nextPollMs(pollMs: number): number {
 function spawnProgram(spec: ProgramSpec): ChildProcess {
 	const { file, args, env, scope, stdin = "inherit" } = spec;
 
-	// Node cannot create just a process group, but `detached` creates a session, which is also a group.
+	// Node cannot create a process group on its own, but `detached` creates a session, which includes a new group.
 	const options = { env, detached: hasOwnSession(spec) };
 	if (scope !== "tree" || !hasProcessTable())
 		return spawn(file, args, { ...options, stdio: [stdin, "inherit", "inherit"] });
 
+	// Pass the marker file at its fixed descriptor number, so that daemons can be recognized later. All descriptors
+	// between the standard streams and that number stay unused.
 	const mark = openSync(treeMark.path, "r");
 	const unused = Array.from({ length: treeMark.descriptor - 3 }, () => "ignore" as const);
 	try {

@@ -4,9 +4,13 @@ import { constants as os } from "node:os";
 import { isUnderNohup } from "./nohup.ts";
 
 /**
- * Distinguishes Ctrl-C, Ctrl-\ and a hangup, which go to our whole process group, from a `kill` that only we receive.
- * Node does not report the sender of a signal, so an idle shell in our group serves as a witness. The shell exits
- * together with this process, which holds its input open.
+ * This module distinguishes Ctrl-C, Ctrl-\ and a hangup, which go to our whole process group, from a `kill` that only
+ * we receive. Node does not report the sender of a signal, so an idle shell in our group serves as a witness: if it has
+ * received the signal too, the signal came from the terminal. The shell exits together with this process, which holds
+ * its input open.
+ *
+ * `stopWitness` makes the current witness exit, and returns the number of the signal that it has received, or 0. It is
+ * undefined while no witness is running.
  */
 let askWitness: (() => Promise<number | null>) | undefined;
 
@@ -15,7 +19,10 @@ const traps = (["SIGINT", "SIGQUIT", "SIGHUP"] as const).map(
 );
 const witnessScript = `${traps.join("; ")}; read -r line; exit 0`;
 
-/** A closing terminal causes several SIGHUPs, from the kernel and from the shell, before a new witness is ready. */
+/**
+ * A closing terminal causes several SIGHUPs, from the kernel and from the user's shell, and the later ones arrive
+ * before a new witness is ready. So a SIGHUP within this time after a hangup counts as part of it.
+ */
 const hangupMs = 1_000;
 let lastHangup: { readonly atMs: number; readonly isFromTerminal: Promise<boolean> } | undefined;
 
@@ -36,7 +43,7 @@ export function watchTerminal(): void {
 		return signalNumber;
 	};
 
-	// The witness must not keep this process alive once its work is done.
+	// The witness must not keep this process from exiting.
 	shell.unref();
 }
 
@@ -45,6 +52,7 @@ export async function wasSentByTerminal(signal: NodeJS.Signals): Promise<boolean
 	const signalNumber = askWitness?.();
 	if (signalNumber === undefined) return false;
 
+	// Each witness can report only once, so start a new one.
 	askWitness = undefined;
 	watchTerminal();
 	return (await signalNumber) === os.signals[signal];
@@ -67,6 +75,7 @@ export function onSignal(signal: NodeJS.Signals, listener: (signal: NodeJS.Signa
 	return () => process.off(signal, handler);
 }
 
+/** Returns whether the SIGHUP that has just arrived came from a closing terminal. */
 async function isHangup(): Promise<boolean> {
 	const atMs = performance.now();
 	const recent = lastHangup !== undefined && atMs - lastHangup.atMs < hangupMs ? lastHangup : undefined;

@@ -11,9 +11,10 @@ import {
 } from "./recipients.ts";
 
 /**
- * A harmless open file that all processes in a tree inherit. It identifies daemons, which cannot be traced back to us
- * through their parent or process group. An environment variable would not do: it would change the program's
- * environment, and nginx overwrites its own.
+ * A harmless file that we pass to the child as an open descriptor with this number, so that all of its descendants
+ * inherit it. It identifies daemons, which cannot be traced back to us through their parent or process group. An
+ * environment variable would not work: it would change the program's environment, and nginx overwrites the copy of its
+ * environment that `/proc` shows.
  */
 export const treeMark = { descriptor: 87, path: `/proc/${process.pid}/comm` } as const;
 
@@ -59,11 +60,12 @@ export class ProcessTree implements ProcessSet {
 		this.#known = new Set([info.id]);
 	}
 
+	/** Scans `/proc` for the current members, and remembers them for the next scan. */
 	#members(): readonly ProcessInfo[] {
 		const candidates = listProcesses().filter(({ startTicks }) => startTicks >= this.#startTicks);
 		const members = new Set(candidates.filter((candidate) => this.#isMember(candidate)));
 
-		// The iteration also visits the entries that it adds.
+		// Add all descendants. A loop over a set also visits the entries that are added during the loop.
 		for (const { pid } of members) {
 			for (const candidate of candidates) if (candidate.parent === pid) members.add(candidate);
 		}
@@ -92,6 +94,7 @@ export class ProcessTree implements ProcessSet {
 	}
 
 	notify(signal: NodeJS.Signals): void {
+		// SIGCONT goes to every process, because any of them may have been suspended.
 		const recipients = signal === "SIGCONT" ? this.#members() : this.#reloadRecipients(signal);
 		for (const { pid } of recipients) signalProcess(pid, signal);
 	}
@@ -100,14 +103,15 @@ export class ProcessTree implements ProcessSet {
 		const members = this.#members();
 		this.#signalled.clear();
 
+		// The terminal has already signalled the members in our process group.
 		if (isFromTerminal) {
 			const ownGroup = readProcess(process.pid)?.group;
 			const reached = members.filter((member) => member.group === ownGroup && !ignores(member, signal));
 			for (const { id } of reached) this.#signalled.add(id);
 		}
 
-		// Suspend the wrappers while we signal. Otherwise a wrapper could start its program after our scan, and then wait
-		// for it.
+		// Suspend the wrappers, and scan again before we signal. Otherwise a wrapper could start its program after our
+		// scan, and then wait for that program, which never got the signal.
 		const wrappers = this.#stopRecipients(members, signal).filter((member) => maySuspend(member, members));
 		for (const { pid } of wrappers) signalProcess(pid, "SIGSTOP");
 
@@ -120,15 +124,19 @@ export class ProcessTree implements ProcessSet {
 		}
 	}
 
-	/** Excludes daemons, because the child may need them during its shutdown. */
+	/**
+	 * Returns the members that should receive a stop signal first. Excludes daemons, because the child may need them
+	 * during its shutdown.
+	 */
 	#stopRecipients(members: readonly ProcessInfo[], signal: NodeJS.Signals): readonly ProcessInfo[] {
 		const child = members.find(({ pid }) => pid === this.#child.pid);
 		return child === undefined ? [] : stopRecipients(child, members, signal);
 	}
 
 	/**
-	 * Signals the child's process group, which shell command lines rely on, as in consul-template. This also interrupts a
-	 * command that is delaying a trap.
+	 * Signals the members of the child's process group, except for workers. Shell command lines rely on this, because
+	 * consul-template signals the whole group. It also interrupts a foreground command, which would otherwise keep the
+	 * shell from running its trap.
 	 */
 	#signalGroupMembers(members: readonly ProcessInfo[], signal: NodeJS.Signals): void {
 		const inGroup = members.filter(({ group }) => group === this.#child.pid);
@@ -142,7 +150,8 @@ export class ProcessTree implements ProcessSet {
 
 		for (const orphan of findRoots(members)) {
 			if (orphan.pid === this.#child.pid || this.#signalled.has(orphan.id)) continue;
-			// A shell starts background jobs with SIGINT and SIGQUIT ignored.
+			// A shell starts background jobs with SIGINT and SIGQUIT ignored, so send SIGTERM to an orphan that ignores the
+			// signal.
 			const effective = ignores(orphan, signal) ? "SIGTERM" : signal;
 			for (const member of stopRecipients(orphan, members, effective)) this.#signalOnce(member, effective);
 		}
@@ -154,6 +163,7 @@ export class ProcessTree implements ProcessSet {
 
 	#signalOnce(member: ProcessInfo, signal: NodeJS.Signals): void {
 		if (this.#signalled.has(member.id)) return;
+		// An ignored signal does not count, so that the process can still be signalled later.
 		if (!ignores(member, signal)) this.#signalled.add(member.id);
 		signalProcess(member.pid, signal);
 	}
@@ -163,7 +173,10 @@ export class ProcessTree implements ProcessSet {
 	}
 }
 
-/** Returns true if a process runs the same program as its parent, or if that cannot be determined. */
+/**
+ * Returns true if a process is a worker, meaning that it runs the same executable as its parent, or if that cannot be
+ * determined.
+ */
 function isWorker({ pid, parent }: ProcessInfo): boolean {
 	const program = processLink(pid, "exe");
 	return program === undefined || program === processLink(parent, "exe");
@@ -191,7 +204,7 @@ export function childOrGroup({ pid, leadsGroup, hasExited }: DirectChild, outliv
 			if (!isFromTerminal) send(signal);
 		},
 		terminateRest() {
-			// The first signal has reached every member.
+			// There is nothing to do, because the first signal has already reached every member.
 		},
 		kill: () => send("SIGKILL"),
 	};

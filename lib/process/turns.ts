@@ -1,17 +1,20 @@
 /**
- * Limits how many processes start at the same time. Starting a process blocks the event loop for a few milliseconds,
- * and hundreds of new processes leave no CPU time for the program that started them. So any code that may start many
- * processes waits here for its turn.
+ * A queue that limits how many processes start at the same time. Starting a process blocks the event loop for a few
+ * milliseconds, and hundreds of new processes leave no CPU time for the program that started them. So any code that may
+ * start many processes first acquires a slot here.
  */
 export interface ProcessTurns {
 	/**
-	 * Resolves when a process may be started. Call the returned function once the process has exited; additional calls
-	 * have no effect.
+	 * Resolves when a slot is free and a process may be started. Call the returned function to release the slot once the
+	 * process has exited; additional calls have no effect.
 	 */
 	next(): Promise<() => void>;
 }
 
-/** A process that runs longer than this no longer delays the others. */
+/**
+ * A slot is released after this time even if its process is still running, so that slow processes do not delay the
+ * others.
+ */
 const heldMsMax = 100;
 
 export function createProcessTurns(concurrencyMax: number): ProcessTurns {

@@ -1,14 +1,19 @@
 import { spawn } from "node:child_process";
 
-/** Waits for a line of input. If the input closes without one, the process that started this shell was killed. */
+/**
+ * The watchdog's shell script. It waits for a line of input, which means that the child has exited. If the input closes
+ * without a line, this process has died, so the script sends SIGTERM to the target (`$1`), and SIGKILL after `$2`
+ * seconds.
+ */
 const script = `read -r released && exit
 kill -TERM "$1" 2>/dev/null || exit 0
 sleep "$2"
 kill -KILL "$1" 2>/dev/null`;
 
 /**
- * Stops a child if this process dies without a chance to do so, for example after `kill -9`. `target` is a process ID,
- * or a negated process group ID. Returns a function to call once the child has exited.
+ * Starts a shell that stops a child if this process dies without being able to do so itself, for example after
+ * `kill -9`. `target` is a process ID, or a negated process group ID. Returns a function to call once the child has
+ * exited.
  */
 export function startWatchdog(target: number, killTimeoutMs: number, onError: (error: Error) => void): () => void {
 	if (process.platform === "win32") return () => {};

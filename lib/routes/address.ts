@@ -10,9 +10,12 @@ export interface RouteAddress {
 	readonly host: string;
 	/** Lowercase and without a trailing slash, so the root path is empty. */
 	readonly path: string;
-	/** Always 0, except for `tcp`. */
+	/** The port to listen on for `tcp`. It is 0 for all other schemes. */
 	readonly port: number;
-	/** For a route with callers: its Compose project, or `-` if it has none. Each project has its own addresses. */
+	/**
+	 * Set only for a route that lists its allowed callers (`ROUTE_CALLERS`): its Compose project, or `-` if it has none.
+	 * Such addresses are scoped to the project, so two projects can use the same one.
+	 */
 	readonly scope?: string;
 	/**
 	 * For a route translated from Traefik's `Path`: the only path that it matches, in lowercase and including any
@@ -41,6 +44,7 @@ export function parseRouteAddress(text: string): RouteAddress {
 	}
 
 	const [authority = "", ...segments] = rest.split("/");
+	// The scheme's default port may be spelled out. `parseRouteHost` rejects any other port.
 	const host = authority.replace(scheme === "http" ? /:80$/ : /:443$/, "");
 	const names = segments.filter((name) => name !== "");
 	if (scheme === "tls" && names.length > 0) throw invalid(text, "a tls:// address cannot have a path");
@@ -55,7 +59,10 @@ export function parseRouteAddress(text: string): RouteAddress {
 	return { scheme, host: parseRouteHost(host, text), path, port: 0 };
 }
 
-/** Parses a host name, which may start with a wildcard that matches one label. Error: `ROUTE_INVALID`. */
+/**
+ * Parses a host name, which may start with a wildcard that matches one label. `fullAddress` is the text that errors
+ * quote. Error: `ROUTE_INVALID`.
+ */
 export function parseRouteHost(host: string, whole = host): string {
 	if (/:\d+$/.test(host)) throw invalid(whole, "omit the port; the container port belongs in the label name");
 

@@ -8,14 +8,20 @@ import { quoteShort } from "../text/index.ts";
  */
 export type Bans = Map<string, number>;
 
+/** An IP network. `bits` is its prefix length. */
 export interface Network extends IpAddress {
 	readonly bits: number;
 }
 
+/** The shortest prefix that can be banned. */
 const bitsMin = 8;
-/** HAProxy also matches IPv4 clients against this IPv6 network. */
+/**
+ * The IPv4-mapped IPv6 network, `::ffff:0:0/96`. HAProxy also matches IPv4 clients against it, so banning it would ban
+ * all of them.
+ */
 const mappedIpv4: Network = { version: 6, bytes: new Uint8Array(16).fill(0xff, 10, 12), bits: 96 };
 
+/** Keeps the first `bits` bits of an address, and clears the rest. */
 const applyMask = (bytes: Uint8Array, bits: number) =>
 	bytes.map((byte, at) => byte & (0xff00 >> Math.min(Math.max(bits - 8 * at, 0), 8)));
 
@@ -53,7 +59,8 @@ export function bannedNetwork(text: string): string {
 	if (networksOverlap(network, mappedIpv4))
 		throw new DiscoError("NETWORK_INVALID", `${text} includes all IPv4 addresses; specify a smaller network`);
 
-	return formatIpAddress(network) + (network.bits < 8 * network.bytes.length ? `/${network.bits}` : "");
+	const isSingleAddress = network.bits >= 8 * network.bytes.length;
+	return formatIpAddress(network) + (isSingleAddress ? "" : `/${network.bits}`);
 }
 
 /**

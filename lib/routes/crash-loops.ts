@@ -5,7 +5,10 @@ import { compareRoutes } from "./merge.ts";
 
 const noTraffic = { Requests: 0, Errors: 0, RequestsPerSecond: 0, ErrorsPerSecond: 0 };
 
-/** Adds crashed containers to the routes of their services. They are not in the catalog, so no balancer counts them. */
+/**
+ * Adds the crashed containers that registrators report in `tools` to the routes of their services. A crashed container
+ * is not in the catalog, so the balancers' reports do not include it.
+ */
 export function withCrashLoops(routes: readonly MergedRoute[], tools: readonly Tool[]): readonly MergedRoute[] {
 	const crashing = tools.flatMap(({ Node, Problems = [] }) =>
 		Problems.flatMap(({ Code, Text, Instances = [] }) =>
@@ -33,6 +36,7 @@ export function withCrashLoops(routes: readonly MergedRoute[], tools: readonly T
 			);
 
 		const texts = crashes.map(({ Text }) => Text);
+		// The crash becomes the route's cause, unless the route already has a more specific one than having no instance.
 		const isMainCause = route.State === "ok" || route.Cause === "no-instance";
 
 		return {

@@ -10,12 +10,15 @@ export const recordKeys = {
 	lock: `${prefix}lock`,
 	/** `balancers/SESSION` holds a balancer's addresses, and is deleted when its session ends. */
 	balancers: `${prefix}balancers/`,
-	/** `adopt/HOST` allows a host's existing records to be replaced once. */
+	/** `adopt/HOST` allows the balancers to replace, once, a host's existing records that they did not create. */
 	adopt: `${prefix}adopt/`,
 	ledger: `${prefix}ledger`,
 } as const;
 
-/** The state that each lock holder passes on to the next one. */
+/**
+ * The state of the DNS records. It is stored under `recordKeys.ledger`, so that each lock holder can continue the work
+ * of the previous one.
+ */
 export interface RecordLedger {
 	/** Identifies the cluster in its TXT records. */
 	readonly Owner: string;
@@ -27,7 +30,7 @@ export interface RecordLedger {
 	readonly Known: readonly string[];
 	/** The hosts for which we may have created records. */
 	readonly Names: readonly string[];
-	/** The hosts that can be adopted. */
+	/** The hosts that have records which we did not create, and which can therefore be adopted. */
 	readonly Foreign: readonly string[];
 }
 

@@ -1,6 +1,7 @@
 /**
- * The KV keys in which the leader records outages and ejections. A key exists for as long as its incident lasts. Each
- * write carries a note, and those notes become the entries under Changes.
+ * Defines how the leader records incidents, which are route outages and ejections of instances, in the KV store. A key
+ * exists for as long as its incident lasts. Each write carries a note, and the web UI shows those notes on its Changes
+ * page.
  */
 
 import { type RouteCause, type RouteReport, routeCauses } from "../api/routes.ts";
@@ -12,11 +13,13 @@ export const incidentsMax = 1_000;
 
 /** The problem reported for a route whose first certificate is being ordered and has not failed yet. */
 export const orderingText = "its certificate is being ordered";
+/** Ordering a first certificate for longer than this is unusual. */
 const routineOrderMs = 300_000;
 
-/** The evidence for an ejection starts with this text if failed probes caused it. */
+/** The explanation for an ejection starts with this text if failed probes caused the ejection. */
 export const failedProbesText = "failed its probes";
 
+/** The value of an incident key. */
 export interface Incident {
 	readonly State: "down" | "degraded";
 	readonly Since: string;
@@ -30,9 +33,11 @@ export interface Incident {
 	readonly EndedAt?: string;
 }
 
-/** The content of a note. */
+/** The content of the note that is attached to a write of an incident key. */
 export interface IncidentEvent extends Pick<Incident, "State" | "Since" | "Text"> {
-	/** `removed` means that the route no longer exists, rather than that it has recovered. */
+	/**
+	 * Set once the incident is over. `ended` means that the route has recovered, and `removed` that it no longer exists.
+	 */
 	readonly End?: { readonly Kind: "ended" | "removed"; readonly Time: string };
 }
 
@@ -53,6 +58,9 @@ export function isRoutineOrder({ Problems: [first], Since = "" }: RouteReport, n
 	return first === orderingText && nowMs - Date.parse(Since) < routineOrderMs;
 }
 
+/**
+ * Returns the key for a route's incident: `ADDRESS` or `ADDRESS/PROJECT` below the prefix, with `%` and `/` escaped.
+ */
 export function incidentKey({ Address, Project }: Pick<RouteReport, "Address" | "Project">): string {
 	const parts = Project === undefined ? [Address] : [Address, Project];
 	return incidentPrefix + parts.map((part) => part.replaceAll("%", "%25").replaceAll("/", "%2F")).join("/");
@@ -72,7 +80,9 @@ export function incidentNote({ State, Since, End, Text }: IncidentEvent): string
 	return `${State} since ${Since}${End === undefined ? "" : `, ${End.Kind} at ${End.Time}`}: ${Text}`;
 }
 
-/** Returns undefined if another program wrote the note. */
+/**
+ * Parses a note from `incidentNote`. Returns undefined if it has another format, because then another program wrote it.
+ */
 export function parseIncidentNote(note: string): IncidentEvent | undefined {
 	const [, state, Since, kind, Time, Text = ""] =
 		/^(down|degraded) since (\S+Z)(?:, (ended|removed) at (\S+Z))?: (.*)$/s.exec(note) ?? [];
@@ -83,7 +93,10 @@ export function parseIncidentNote(note: string): IncidentEvent | undefined {
 	return isTime(Time) ? { ...event, End: { Kind: kind === "ended" ? "ended" : "removed", Time } } : undefined;
 }
 
-/** Returns undefined if another program wrote the value. */
+/**
+ * Parses the value of an incident key. Returns undefined if it has another format, because then another program wrote
+ * it.
+ */
 export function parseIncident(text: string): Incident | undefined {
 	let fields: Readonly<Record<string, unknown>>;
 	try {

@@ -12,11 +12,14 @@ export const routeKeys = {
 	state: "disco/routes/state/",
 	/** Each key holds the name of the service that owns an address. */
 	owners: "disco/routes/state/owners/",
-	/** Each key holds the sealed certificate that a machine's balancer uses for the mTLS link. */
+	/** Each key holds the encrypted certificate that a machine's balancer uses for the mTLS link. */
 	links: "disco/routes/state/links/",
-	/** The certificate of the CA for local names, as PEM. */
+	/** The certificate (PEM) of the local CA, which signs certificates for local host names. */
 	localAuthority: "disco/routes/state/ca.pem",
 } as const;
 
-/** The node of the services that `disco routes add` registers. It has no agent, so the leader checks them. */
+/**
+ * The catalog node on which `disco routes add` registers external services. This node has no agent, so the leader runs
+ * their health checks.
+ */
 export const externalNode = "disco-external";

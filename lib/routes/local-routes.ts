@@ -4,11 +4,12 @@ import type { RouteReport, ToolProblem } from "../api/index.ts";
 export const edgeBalancerDir = "/data/balancer";
 
 /**
- * A server that starts without a quorum cannot resolve tokens, so `disco routes` then reads the balancer's report from
- * this file.
+ * The file in which the balancer saves its report. `disco routes` reads it when the agent cannot serve the report,
+ * because a server that starts without a quorum cannot resolve tokens.
  */
 export const localRoutesFile = "local-routes.json";
 
+/** The content of `localRoutesFile`. */
 export interface LocalRoutes {
 	readonly Host: string;
 	readonly Causes: readonly ToolProblem[];

@@ -1,6 +1,9 @@
 import type { RequestLog } from "../api/index.ts";
 
-/** Returns a sentence for each reason why a request log may be incomplete. */
+/**
+ * Returns a sentence for each reason why a request log may be incomplete. `Balancers` lists the balancers that
+ * responded, and `Silent` the nodes of those that did not.
+ */
 export function logNotices({ Balancers, Silent, HasGap }: RequestLog): readonly string[] {
 	return [
 		...(Balancers.length + Silent.length === 0 ? ["No balancer has responded."] : []),

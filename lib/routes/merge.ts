@@ -3,6 +3,7 @@ import { isFailingTraffic, isFoundByTraffic } from "./incidents.ts";
 
 export type { MergedRoute };
 
+/** The states of a route, from worst to best. */
 const states: readonly RouteReport["State"][] = ["down", "refused", "degraded", "ok"];
 const dayMs = 86_400_000;
 /** A balancer may take up to this long to notice a successful request. */
@@ -16,8 +17,8 @@ export function compareRoutes(a: RouteReport, b: RouteReport): number {
 }
 
 /**
- * Returns the tools that are balancers. A restarted balancer is listed twice for a while, so only the newer entry is
- * kept.
+ * Returns the tools (the programs that report to the agent) that are balancers. A restarted balancer is listed twice
+ * for a while, so only the newer entry is kept.
  */
 export function findBalancers(tools: readonly Tool[]): readonly Tool[] {
 	const balancers = tools
@@ -41,15 +42,18 @@ export function mergeRoutes(balancers: readonly Balancer[]): readonly MergedRout
 	return [...groups.values()].map((reports) => mergeReports(reports, balancers)).sort(compareRoutes);
 }
 
+/** Merges the reports for one route. The result is based on the worst report. */
 function mergeReports(reports: ReadonlyMap<Balancer, RouteReport>, balancers: readonly Balancer[]): MergedRoute {
 	const all = [...reports.values()].sort(compareRoutes);
 	const worst = all[0] as RouteReport;
 	const joinHosts = (tools: readonly Balancer[]) => tools.map(({ Host }) => Host).join(", ");
 
+	// The merged state began when the first balancer saw it.
 	const [Since] = all.flatMap((report) => (report.State === worst.State && report.Since) || []).sort();
 	const isPartlyDown = worst.State === "down" && all.some((report) => servesVisitors(report, worst, Since));
 
-	// Balancers that have the same problem may report it with different figures.
+	// Unless all balancers report a problem, add the hosts that do. Balancers with the same cause may report it with
+	// different figures, so their texts differ although none of them is the only one affected.
 	const haveSameCause = all.every(
 		({ State, Cause }) => State === worst.State && Cause === worst.Cause && isFoundByTraffic(Cause),
 	);
@@ -58,14 +62,18 @@ function mergeReports(reports: ReadonlyMap<Balancer, RouteReport>, balancers: re
 		if (reporters.length === reports.size) return problem;
 		if (haveSameCause) return `${problem} (at ${joinHosts(reporters)})`;
 
-		// The other balancers may merely have had no visitors.
+		// A problem that is detected from requests may also exist on the other balancers, if they have had no visitors.
 		const mayBeEverywhere = !isPartlyDown && reporters.every((tool) => isFoundByTraffic(reports.get(tool)?.Cause));
 		return `${problem} (${mayBeEverywhere ? "seen at" : "only at"} ${joinHosts(reporters)})`;
 	});
 
+	// A balancer whose report was truncated may have the route without reporting it.
 	const nonReporters = balancers.filter((tool) => !reports.has(tool) && (tool.RoutesLeftOut ?? 0) === 0);
-	if (nonReporters.length > 0)
-		problems.push(`the balancers disagree: ${joinHosts(nonReporters)} does not report this route`);
+	if (nonReporters.length > 0) {
+		const verb = nonReporters.length === 1 ? "does" : "do";
+		problems.push(`the balancers disagree: ${joinHosts(nonReporters)} ${verb} not report this route`);
+	}
+
 	const warnings = [...new Set(all.flatMap(({ Warnings = [] }) => Warnings))];
 
 	const ServedAt = all
@@ -88,8 +96,8 @@ function mergeReports(reports: ReadonlyMap<Balancer, RouteReport>, balancers: re
 }
 
 /**
- * Returns whether a balancer has served visitors while the route was down on another balancer. An idle balancer proves
- * nothing.
+ * Returns whether the balancer that reported `other` has served visitors while the route was down on the balancer that
+ * reported `failing`. An idle balancer does not count, because it might fail too if it had requests.
  */
 function servesVisitors(other: RouteReport, failing: RouteReport, downSince = ""): boolean {
 	const { State, Traffic, Instances, ServedAt = "" } = other;
@@ -99,28 +107,34 @@ function servesVisitors(other: RouteReport, failing: RouteReport, downSince = ""
 	const isBusy = Traffic.RequestsPerSecond > 2 * Traffic.ErrorsPerSecond;
 	if (!isFailingTraffic(failing.Cause)) return hasServed || isBusy;
 
-	// Failing instances fail through every balancer, unless a balancer has a local instance that the other one does not
-	// use or cannot reach.
+	// The outage is caused by failing instances, and those fail through every balancer. So this balancer can only be
+	// serving if it has a local instance, which the failing balancer does not use or cannot reach.
 	const hasOwnInstance = Instances.some(({ Way }) => Way === "local");
 	return hasOwnInstance && (hasServed || (isBusy && Traffic.ClientErrors === undefined));
 }
 
+/**
+ * Merges the balancers' reports for each instance. `Way` is the request path by which one balancer reaches the
+ * instance, and `Ways` collects those of all balancers.
+ */
 function mergeInstances(reports: ReadonlyMap<Balancer, RouteReport>): readonly RouteInstanceReport[] {
 	const instances = new Map<string, RouteInstanceReport>();
 	for (const [{ Host }, { Instances }] of [...reports].sort(([, a], [, b]) => compareRoutes(a, b))) {
 		for (const { Way, ...instance } of Instances) {
 			const key = `${instance.Node} ${instance.ID}`;
-			const other = instances.get(key);
+			const earlier = instances.get(key);
 
-			// Only the container's own machine knows its address and whether it accepts connections.
-			const knowsMore = instance.Problem !== "" || Way !== "linked";
-			const preferred = other === undefined || (other.Problem === "" && knowsMore) ? instance : other;
+			// Keep the first report with a problem. Otherwise prefer a report that does not come through the mTLS link,
+			// because only the container's own machine knows its address and whether it accepts connections.
+			const isMoreInformative = instance.Problem !== "" || Way !== "linked";
+			const replacesEarlier = earlier === undefined || (earlier.Problem === "" && isMoreInformative);
+			const preferred = replacesEarlier ? instance : earlier;
 
-			const Ways = [...(other?.Ways ?? []), ...(Way === undefined ? [] : [{ Host, Way }])];
+			const Ways = [...(earlier?.Ways ?? []), ...(Way === undefined ? [] : [{ Host, Way }])];
 			instances.set(key, {
 				...preferred,
-				Address: other === undefined || Way === "local" ? instance.Address : other.Address,
-				Traffic: other === undefined ? instance.Traffic : sum([other.Traffic, instance.Traffic]),
+				Address: earlier === undefined || Way === "local" ? instance.Address : earlier.Address,
+				Traffic: earlier === undefined ? instance.Traffic : sum([earlier.Traffic, instance.Traffic]),
 				...(Ways.length > 0 && { Ways }),
 			});
 		}
@@ -145,8 +159,9 @@ export function describeRequestPaths({ Ways = [] }: RouteInstanceReport): readon
 }
 
 function sum(all: readonly RouteTraffic[]): RouteTraffic {
+	// Adds up one field, rounded to one decimal.
 	const total = (field: keyof RouteTraffic) =>
-		Math.round(10 * all.reduce((sum, traffic) => sum + (traffic[field] ?? 0), 0)) / 10;
+		Math.round(10 * all.reduce((subtotal, traffic) => subtotal + (traffic[field] ?? 0), 0)) / 10;
 	const [ClientErrors, Open, MeanMs] = [total("ClientErrors"), total("Open"), meanMs(all)];
 
 	return {

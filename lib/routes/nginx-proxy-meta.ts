@@ -1,6 +1,6 @@
 /**
- * The service Meta that marks routes as translated from nginx-proxy, so that a balancer looks for the files that
- * nginx-proxy applied to them.
+ * Encodes the service Meta that marks routes as translated from nginx-proxy, so that a balancer looks for the per-host
+ * files that nginx-proxy applied to them. The value has the form `nginx-proxy PATH_HASH [nohttps] [noverify] [hsts]`.
  */
 
 export interface NginxProxyMarks {

@@ -1,4 +1,7 @@
-/** Decides, from the catalog alone, whether an instance may be served by a proxy that is unaware of its routes. */
+/**
+ * Decides, from the catalog alone, whether an instance is protected, for example by a login or an allow list on its
+ * route. A proxy that is unaware of routes would not enforce that protection, so it must not serve such an instance.
+ */
 
 /** Users expect names under these domains to be private, so they are treated as private. */
 export const privateDomains: readonly string[] = ["internal", "localhost"];
@@ -7,12 +10,15 @@ export const privateDomains: readonly string[] = ["internal", "localhost"];
 const harmlessOption =
 	/^(?:balance|compress|cors|eject|failover|header_.+|hold|prefer|probe|protocol|redirect|redirect_from|request_header_.+|reuse_connections|rewrite|secure_headers|sticky|strip|timeout|traefik|weight)$/;
 
-/** Also matches near misses such as `route2_allow`, but neither `router` nor `route53_zone`. */
+/**
+ * Matches a Meta key of a route, such as `route_2_allow`, and captures the option name. It also matches near misses
+ * such as `route2_allow`, but neither `router` nor `route53_zone`.
+ */
 const routeKey = /^route(?!53)s?(?:[\W_]*\d+)?(?:[\W_]+(.*))?$/;
 
 /**
- * Other tools use keys such as `route_prefix` and `routes`, so those count only if the instance also has one of these
- * address keys.
+ * Matches the Meta keys that hold a route's address: `route`, `route_2` and so on. Other tools use keys such as
+ * `route_prefix` and `routes`, so most options count only if the instance also has an address key.
  */
 const addressKey = /^route(?:_\d+)?$/;
 /** These options request protection even if their route is missing or misspelled. */
@@ -30,8 +36,9 @@ export function isHarmlessOption(name: string): boolean {
 }
 
 /**
- * `routed` means that the instance has a route without protection of its own, although the default option set may still
- * protect it.
+ * - `none`: the instance has no route and requests no protection.
+ * - `routed`: it has a route whose options do not protect it, although the default option set may still do so.
+ * - `protected`: it requests protection, and `cause` says how.
  */
 export type RouteProtection =
 	| { readonly kind: "none" | "routed" }

@@ -1,18 +1,24 @@
 /**
- * Compares a route with the Traefik routers that it was translated from. Traefik picks the matching router with the
- * highest priority, and compares paths as plain text. A balancer picks the route with the longest path, and compares
- * whole segments regardless of their spelling.
+ * Compares a route with the Traefik routers that it was translated from, because the two choose differently among
+ * overlapping rules. Traefik picks the matching router with the highest priority, and compares paths as plain text. A
+ * balancer picks the route with the longest path, and compares whole segments regardless of their case or encoding. So
+ * a request that a protected router received in Traefik could reach an unprotected route here.
  */
 import { wildcardForHost } from "./index.ts";
 import type { Router, RouterMatch } from "./translated-routers.ts";
 
 /** The restrictions that keep a route from serving any request that Traefik would have rejected. */
 export interface Comparison {
-	/** A router that, in Traefik, applies a protection to all of the route's requests that the route itself lacks. */
+	/**
+	 * A router that, in Traefik, applies a protection to all of the route's requests that the route itself lacks. The
+	 * route must then be disabled.
+	 */
 	readonly closedBy: Router | undefined;
-	/** A router that we serve and that, in Traefik, receives all of the route's requests. */
+	/**
+	 * A router with a higher priority that has a route too and that, in Traefik, receives all of this route's requests.
+	 */
 	readonly replacedBy: Router | undefined;
-	/** The path prefixes that another router protects, in lowercase. */
+	/** The path prefixes, in lowercase, that the route must not serve because another router protects them. */
 	readonly except: readonly string[];
 	/**
 	 * The only path prefixes that the route may serve, in their exact spelling, or undefined if it may serve any
@@ -26,7 +32,10 @@ export function routePath({ path }: RouterMatch): string {
 	return path.toLowerCase().replace(/\/$/, "");
 }
 
-/** Returns whether a match is ``Path(`/`)``, whose route coexists with the route for the whole host. */
+/**
+ * Returns whether a match is ``Path(`/`)``, which matches only the root. Its route coexists with the route for the
+ * whole host.
+ */
 export function isStartPage({ path, isWhole }: RouterMatch): boolean {
 	return path === "" && isWhole === true;
 }
@@ -41,7 +50,10 @@ export function disabledByRouterText(router: Router, closedBy: Router): string {
 	return `Traefik router ${router.name}: router ${closedBy.name} may reject or redirect its requests, and does not have a lower priority`;
 }
 
-/** Compares the route for one match of `router` with `all` routers, which may include it. */
+/**
+ * Compares the route for `ownMatch`, which is one of the matches of `router`, with `all` routers, which may include
+ * `router`.
+ */
 export function compareRouters(router: Router, own: RouterMatch, all: Iterable<Router>): Comparison {
 	const path = routePath(own);
 	let closedBy: Router | undefined;
@@ -54,48 +66,63 @@ export function compareRouters(router: Router, own: RouterMatch, all: Iterable<R
 		if (other.scheme !== router.scheme && !other.isOnBoth) continue;
 
 		const addsProtection = lacksProtection(router, other);
+		// Only then do we know for certain which requests the other router received.
 		const isCertain = other.isExact && other.scheme === router.scheme;
 		for (const match of other.matches) {
+			// Skip matches that have no requests in common with the route.
 			const prefix = match.path.toLowerCase();
 			const covers = own.path.toLowerCase().startsWith(prefix);
 			if (!(covers || prefix.startsWith(path)) || !hostsOverlap(own.host, match.host)) continue;
-			// A `Path` outside of the route matches none of its requests.
+			// An exact path that lies outside of the route matches none of its requests.
 			if (match.isWhole && !`${prefix}/`.startsWith(`${path}/`)) continue;
 
 			if (isCertain && (match.host === own.host || match.host === wildcardForHost(own.host))) {
+				// Traefik served this prefix without additional protection, so the route may serve its spelling too.
 				if (!addsProtection && `${path}/`.startsWith(prefix)) served.add(match.path);
-				const takesOver = match.isClaimed && `${path}/`.startsWith(`${routePath(match)}/`);
-				if (takesOver && own.path.startsWith(match.path) && other.priority > router.priority) replacedBy ??= other;
+
+				const hasEnclosingRoute = match.isClaimed && `${path}/`.startsWith(`${routePath(match)}/`);
+				const wonInTraefik = own.path.startsWith(match.path) && other.priority > router.priority;
+				if (hasEnclosingRoute && wonInTraefik) replacedBy ??= other;
 			}
 
 			isGuarded ||= addsProtection;
-			// In Traefik, the order of routers with equal priority is undefined.
+			// The rest concerns routers that add protection and may have won in Traefik. That includes routers with equal
+			// priority, because their order is undefined.
 			if (!addsProtection || other.priority < router.priority) continue;
 
 			if (winsLookup(match, own)) {
-				// The other router's route receives /admin/x, but not /admin.php.
-				const isWhole = prefix === "" || prefix.endsWith("/") || `${path}/`.startsWith(`${prefix}/`);
-				const hasAllRequests = match.isWhole && other.scheme === router.scheme;
-				if (!isWhole && !hasAllRequests) except.add(prefix);
+				// The balancer sends the protected requests to the other router's route, but only whole segments match. For the
+				// prefix /admin, that route receives /admin/x, but not /admin.php, which this route must then reject.
+				const endsAtSegment = prefix === "" || prefix.endsWith("/") || `${path}/`.startsWith(`${prefix}/`);
+				const otherRouteGetsAll = match.isWhole && other.scheme === router.scheme;
+				if (!endsAtSegment && !otherRouteGetsAll) except.add(prefix);
 			} else if (covers) closedBy ??= other;
 			else if (prefix.startsWith(`${path}/`)) except.add(prefix);
 		}
 	}
 
+	// If a protected router overlaps, any other spelling of the path may have gone to that router, so only the route's
+	// own spelling is safe. The empty prefix matches every path, so it means no restriction.
 	const only = isGuarded ? [own.path] : [...served].sort();
 	return { closedBy, replacedBy, except: [...except].sort(), only: only.includes("") ? undefined : only };
 }
 
-/** Returns whether a balancer prefers the route for `match` over the route for `own` when a request matches both. */
+/**
+ * Returns whether a balancer prefers the route for `match` over the route for `ownMatch` when a request matches both.
+ * On the same host, the more specific path wins. Otherwise a plain host wins over a wildcard.
+ */
 function winsLookup(match: RouterMatch, own: RouterMatch): boolean {
 	if (!match.isClaimed) return false;
 	if (match.host === own.host && isStartPage(match)) return !own.isWhole;
 	return match.host === own.host ? routePath(match).startsWith(`${routePath(own)}/`) : own.host.startsWith("*");
 }
 
+/** Returns whether a request can match both a route's host and the host of a match (see `RouterMatch.host`). */
 function hostsOverlap(host: string, pattern: string): boolean {
 	if (!pattern.startsWith("~"))
 		return host === pattern || wildcardForHost(host) === pattern || wildcardForHost(pattern) === host;
-	// The text before the first dot may fall within the label that the wildcard matches.
+
+	// The pattern is `~` followed by a substring of the host. If our host is a wildcard, the substring's part before the
+	// first dot may fall within the wildcard's label, so only the rest is compared.
 	return new RegExp(host.startsWith("*") ? pattern.replace(/^[^.]*/, "") : pattern.slice(1)).test(host);
 }

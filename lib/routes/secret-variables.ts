@@ -1,4 +1,4 @@
-/** The environment variables that hold the balancer's secrets, by DNS provider. */
+/** Matches the names of the environment variables that hold the balancer's secrets, for each DNS provider. */
 const secrets: Readonly<Record<string, RegExp>> = {
 	cloudflare: /^(?:CF|CLOUDFLARE)_(?:DNS_API_TOKEN|ZONE_API_TOKEN|API_KEY)$/,
 	rfc2136: /^(?:RFC2136|DNSUPDATE)_TSIG_SECRET$/,
@@ -18,7 +18,7 @@ export function withoutProviderSecrets(
 	const isSecret = (name: string) =>
 		name === "DISCO_ACME_EAB_HMAC" ||
 		name === "DISCO_NOTIFY" ||
-		Object.entries(secrets).some(([each, names]) => providers.includes(each) && names.test(name));
+		Object.entries(secrets).some(([provider, pattern]) => providers.includes(provider) && pattern.test(name));
 
 	return Object.fromEntries(
 		Object.entries(variables).flatMap(([name, value]) =>

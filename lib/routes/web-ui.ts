@@ -18,9 +18,10 @@ export function parseUiAddress(text = ""): RouteAddress | undefined {
 
 	const { scheme, host, path } = address;
 	// The UI needs a dedicated host, because other applications on the same host could read the token that the browser
-	// stores.
-	if (scheme.startsWith("http") && /^[^*]+\./.test(host) && (path === "" || path === "/ui"))
-		return { ...address, path: "" };
+	// stores. So the only path allowed is the one at which the UI is served anyway.
+	const isSingleHost = /^[^*]+\./.test(host);
+	const coversWholeHost = path === "" || path === "/ui";
+	if (scheme.startsWith("http") && isSingleHost && coversWholeHost) return { ...address, path: "" };
 
 	throw new DiscoError(
 		"OPTION_INVALID",

@@ -37,6 +37,7 @@ export class VaultError extends DiscoError {
 
 	constructor(status: number, reason: string, request: string) {
 		super("VAULT_STATUS", `Vault returned ${status} for ${request}: ${reason}`, {
+			// Vault returns 412 if a replica has not caught up with a recent write yet.
 			retryable: status >= 500 || status === 429 || status === 412,
 		});
 		this.status = status;
@@ -49,9 +50,10 @@ export function hasStatus(error: unknown, ...statuses: readonly number[]): error
 	return error instanceof VaultError && statuses.includes(error.status);
 }
 
+/** The parameters of one request to Vault. */
 export interface Call {
 	readonly token: string;
-	/** If set, the call is a write. */
+	/** The request body. If it is set, the request is a PUT, and otherwise a GET. */
 	readonly data?: Data | undefined;
 	readonly query?: string | undefined;
 	readonly namespace?: string | undefined;
@@ -104,13 +106,15 @@ function parseResponse(text: string): VaultResponse | undefined {
 	}
 }
 
+/** Returns a one-line reason for a failed request. */
 function extractReason(response: VaultResponse | undefined, status: number, text: string): string {
 	if (text.startsWith("Client sent an HTTP request to an HTTPS server"))
 		return "the server expects HTTPS; use https://";
 	if (response === undefined) return status < 300 ? "the response is not JSON; check the address" : "no reason given";
 
 	const messages = [response.errors, response.warnings].flat().filter((each) => typeof each === "string");
-	// Vault formats multiple errors as a list under a heading.
+
+	// Vault formats multiple errors as a bulleted list under a heading. Remove the heading, and join the items.
 	const reason = messages.join("; ").replace(/^\d+ errors? occurred:\s+\* /, "");
 	return reason.trim().replace(/\s+/g, " ").replaceAll(" * ", "; ").slice(0, 1000) || "no reason given";
 }

@@ -30,6 +30,7 @@ export const transportBlock = object({
 	tls_handshake_timeout: durationMs,
 });
 
+/** The fields that the `vault` and `nomad` blocks have in common. */
 const server = {
 	address: text,
 	enabled: bool,
@@ -65,6 +66,7 @@ const nomad = { ...server, auth_username: text, auth_password: text };
 
 export const vaultBlock = object(vault);
 export const nomadBlock = object(nomad);
+/** A layer holds the settings from one configuration file or from the command line, before they are merged. */
 export type ServerLayer = Decoded<typeof server>;
 export type VaultLayer = Decoded<typeof vault>;
 export type NomadLayer = Decoded<typeof nomad>;
@@ -79,6 +81,7 @@ function typed<T extends { readonly type?: string }>(block: Field<T>): Field<rea
 			entries
 				.flatMap(({ value }) => (value.kind === "list" ? value.items : [value]))
 				.map((value) => {
+					// The parser represents `method "jwt" { ... }` as an object whose only key is the label.
 					const [label, extra] = value.kind === "object" ? value.entries : [];
 					const isLabelled = label !== undefined && extra === undefined && !/^(?:type|config)$/.test(label.key);
 					if (isLabelled) return { ...block.decode([label], path), type: label.key };
@@ -137,6 +140,7 @@ export const autoAuthBlock = field.custom((node, path): AutoAuth => {
 	}
 
 	const missing = required.find((key) => !first.config?.[key]);
+	// The error reads "... is not complete: method ...", because `invalidValue` puts "is not" before this text.
 	if (missing !== undefined) throw invalidValue(node, path, `complete: method ${first.type} needs config.${missing}`);
 
 	const sinks = sink.map(({ type, config }) => {

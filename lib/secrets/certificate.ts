@@ -16,6 +16,7 @@ export interface Certificate {
 function parsePemBlocks(text: string): { readonly certificates: X509Certificate[]; readonly keys: string[] } {
 	const blocks = [...text.matchAll(/-----BEGIN ([A-Z ]+)-----([\sA-Za-z\d+/=]+)-----END \1-----/g)].map(
 		([, type = "", body = ""]) => {
+			// Normalize the body to unindented lines of 64 characters.
 			const lines = body.replace(/\s/g, "").replace(/.{1,64}/g, "$&\n");
 			return { type, pem: `-----BEGIN ${type}-----\n${lines}-----END ${type}-----\n` };
 		},
@@ -31,8 +32,8 @@ function parsePemBlocks(text: string): { readonly certificates: X509Certificate[
 }
 
 /**
- * Returns undefined instead of throwing if a file or block cannot be read, because a new certificate will then replace
- * it.
+ * Calls `read`, and returns undefined if it throws. An unreadable file or PEM block is not an error, because a new
+ * certificate will then replace it.
  */
 function ifValid<T>(read: () => T): T | undefined {
 	try {
@@ -61,8 +62,8 @@ export function issuedCertificate(data: Data, path: string): Certificate {
 }
 
 /**
- * Returns the certificates in the request's files that match the requested names and include every part that the
- * templates need.
+ * Returns the certificates from an earlier run that can be reused. They must be in the request's files, match the
+ * requested names, and come with every part (key and CA) that the templates need.
  */
 export function storedCertificates({ files = [], otherPaths = [], data = {} }: SecretRequest): readonly Certificate[] {
 	const paths = new Set([...files.map(({ path }) => path), ...otherPaths]);
@@ -71,14 +72,16 @@ export function storedCertificates({ files = [], otherPaths = [], data = {} }: S
 	const { keys, certificates: all } = parsePemBlocks([...texts.values()].join("\n"));
 	const caCerts = all.filter(({ ca }) => ca);
 
-	// A missing file may be the one that should hold the key.
-	const needsKey =
-		data["csr"] === undefined && (files.some((file) => file.needsKey) || [...texts.values()].includes(undefined));
+	// With a CSR, Vault does not return a key. Otherwise a key is required if a template uses it, or if a file is
+	// missing, because that file may be the one that should hold the key.
+	const isFileMissing = [...texts.values()].includes(undefined);
+	const needsKey = data["csr"] === undefined && (files.some((file) => file.needsKey) || isFileMissing);
 
 	return certificates.flatMap((leaf) => {
 		if (leaf.ca || !hasNames(leaf, data)) return [];
 		const key = keys.find((pem) => ifValid(() => leaf.checkPrivateKey(createPrivateKey(pem))));
 
+		// Build the chain by adding the issuers of each certificate. The loop also visits the certificates that it adds.
 		const chain = [leaf];
 		for (const child of chain) {
 			chain.push(
@@ -117,6 +120,8 @@ function hasNames(leaf: X509Certificate, data: Readonly<Record<string, string>>)
 		.flatMap((entry) => /^(?:DNS|IP Address|URI|email):(.*)/.exec(entry)?.[1] ?? [])
 		.map(normalizeName);
 
+	// Every requested name must be in the certificate and, without a CSR, vice versa. The common name always counts as
+	// both.
 	if (!wanted.every((name) => name === "" || name === subject || found.includes(name))) return false;
 	return csr !== undefined || found.every((name) => name === subject || wanted.includes(name));
 }

@@ -11,6 +11,7 @@ export interface ConnectionSettings {
 	/** `http://...`, `https://...` or `unix://PATH`. */
 	readonly address: string;
 	readonly tls: ClientFiles;
+	/** The timeout for establishing a connection. */
 	readonly connectMs: number;
 	/** How long an idle connection stays open. With 0, each request uses a new connection. */
 	readonly idleMs: number;
@@ -46,8 +47,9 @@ export interface Connection {
 /** Vault's own size limit for requests, and therefore for secrets. */
 const responseBytesMax = 32 * 1024 * 1024;
 
-/** Describes how to reach one server. */
+/** Describes how to send requests to one server: directly, through a proxy, or through a Unix socket. */
 interface Route {
+	/** `http.request` or `https.request`. */
 	readonly start: typeof http.request;
 	readonly options: http.RequestOptions & { readonly agent: http.Agent };
 	/** The text to prepend to each request target. */
@@ -55,6 +57,10 @@ interface Route {
 	readonly headers: Readonly<Record<string, string>>;
 }
 
+/**
+ * Creates a client for a server. It connects on the first request, and follows one redirect from a standby server to
+ * the active one.
+ */
 export function openConnection(settings: ConnectionSettings): Connection {
 	const routes = new Map<string, Promise<Route>>();
 
@@ -68,8 +74,9 @@ export function openConnection(settings: ConnectionSettings): Connection {
 
 		return exchange(route, request, settings).catch((error: unknown) => {
 			const isTls = /^ERR_(?:TLS|SSL)|CERT|^UNABLE_TO|^EPROTO$/.test(errorCode(error) ?? "");
-			// The next attempt reads the certificates again, because they may have been replaced.
+			// Discard the transport, so that the next attempt reads the certificates again. They may have been replaced.
 			if (isTls) routes.delete(address);
+
 			const reason = reasons[errorCode(error) ?? ""] ?? errorMessage(error).split("\n")[0];
 			const advice = isTls ? "; check the scheme, the CA file and the server name" : "";
 			const message = `cannot reach ${settings.name} at ${address}: ${reason}${advice}`;
@@ -109,8 +116,10 @@ function activeServer(address: string, { target }: Request, { status, headers }:
 	if (![301, 302, 307, 308].includes(status) || !URL.canParse(location)) return undefined;
 
 	const { protocol, origin, pathname } = new URL(location);
-	if (protocol !== "https:" && (protocol !== "http:" || address.startsWith("https:"))) return undefined;
+	const isAllowedProtocol = protocol === "https:" || (protocol === "http:" && !address.startsWith("https:"));
+	if (!isAllowedProtocol) return undefined;
 
+	// The location repeats the request's path. Everything before that path is the address of the active server.
 	const [path = ""] = target.split("?");
 	const at = decodeURIComponent(pathname).lastIndexOf(decodeURIComponent(path).replace(/\/$/, ""));
 	return at < 0 ? undefined : origin + pathname.slice(0, at);
@@ -145,6 +154,8 @@ async function openRoute(address: string, settings: ConnectionSettings): Promise
 	}
 
 	if (proxy === undefined) return { ...plain, prefix, options: { agent: new http.Agent(pool), host, port } };
+
+	// Plain HTTP needs no tunnel. The request goes to the proxy, with the full URL as its target.
 	const { Agent, request } = proxy.protocol === "https" ? await import("node:https") : http;
 	return {
 		start: request,
@@ -154,7 +165,7 @@ async function openRoute(address: string, settings: ConnectionSettings): Promise
 	};
 }
 
-/** Makes an HTTPS agent start TLS inside a tunnel. */
+/** Makes an HTTPS agent open a tunnel through the proxy for each connection, and start TLS inside that tunnel. */
 function connectThrough(agent: http.Agent, proxy: HttpProxy, target: ProxyTarget, connectMs: number): void {
 	type Connect = (options: object, done?: (error: unknown, socket?: unknown) => void) => unknown;
 	const connecting = agent as unknown as { createConnection: Connect };
@@ -164,6 +175,7 @@ function connectThrough(agent: http.Agent, proxy: HttpProxy, target: ProxyTarget
 	};
 }
 
+/** Sends one request, and reads the complete response. */
 async function exchange(route: Route, request: Request, settings: ConnectionSettings): Promise<Response> {
 	const { method, target, body, timeoutMs, signal } = request;
 	const outgoing = route.start({
@@ -199,7 +211,7 @@ async function exchange(route: Route, request: Request, settings: ConnectionSett
 			outgoing.end(body);
 		});
 	} catch (error) {
-		// The server may close a keep-alive connection just as we reuse it.
+		// The server may close a keep-alive connection just as we reuse it. Only a GET is safe to retry in that case.
 		const isStale = timeoutError === undefined && outgoing.reusedSocket && errorCode(error) === "ECONNRESET";
 		if (isStale && method === "GET") return exchange(route, request, settings);
 		throw timeoutError ?? error;

@@ -16,17 +16,20 @@ export class ExactNumber {
 
 const stringsAndNumbers = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 /**
- * Marks numbers that are temporarily encoded as strings. Go never writes lone surrogates, so no string from Vault
- * starts with one.
+ * The prefix of numbers that are temporarily encoded as strings. It is a lone surrogate. Go never writes those, so no
+ * real string from Vault starts with it.
  */
 const mark = "\udead";
 
 /** Parses JSON and preserves the exact text of every number. Throws a SyntaxError, which may quote the input. */
 export function parseExactJson(text: string): unknown {
+	// Turn each number that `JSON.parse` would change into a marked string. Strings are matched too, so that the digits
+	// in them are skipped.
 	const marked = text.replace(stringsAndNumbers, (token) =>
 		token[0] === '"' || String(Number(token)) === token ? token : `"${mark}${token}"`,
 	);
 	if (marked.length === text.length) return JSON.parse(text);
+
 	return JSON.parse(marked, (_, value: unknown) =>
 		typeof value === "string" && value[0] === mark ? new ExactNumber(value.slice(1)) : value,
 	);

@@ -2,7 +2,10 @@ import { errorCode, errorMessage } from "../errors.ts";
 import type { Logger } from "../log/index.ts";
 import { VaultError } from "./api.ts";
 
-/** Logs each failure cause only once, no matter how many secrets it affects or how often they are retried. */
+/**
+ * Logs each cause of failure only once, no matter how many subjects it affects or how often they are retried.
+ * Repetitions are logged at debug level. A subject is the ID of a secret, or the token.
+ */
 export class FailureLog {
 	readonly #log: Logger;
 	/** The causes of each subject's current failures. */
@@ -14,7 +17,10 @@ export class FailureLog {
 		this.#log = log;
 	}
 
+	/** Records and logs a failure. `consequence` says what happens next, such as "retrying". */
 	failed(subject: string, error: unknown, consequence: string): void {
+		// A retryable error, such as a sealed Vault, usually affects all subjects, so its cause omits the request path.
+		// Status 500 is the exception: it counts once per subject, whatever its text.
 		const isGeneral = error instanceof VaultError && error.retryable;
 		const cause = isGeneral ? `${error.status} ${error.status === 500 ? subject : error.reason}` : errorMessage(error);
 

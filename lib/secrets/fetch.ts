@@ -14,7 +14,11 @@ export interface Fetched {
 	readonly value: unknown;
 	/** When to renew or replace the value, or undefined for never. */
 	readonly lease: Lease | undefined;
-	/** `static` secrets do not expire. Their `lease` only determines when to read them again. */
+	/**
+	 * - `static`: the secret does not expire, and `lease` only determines when to read it again.
+	 * - `lease`: the secret expires with its lease.
+	 * - `certificate`: the secret is a certificate, which expires at the end of its validity period.
+	 */
 	readonly kind: "static" | "lease" | "certificate";
 	/** The lease or token that Vault created. Vault revokes it together with the token that made the request. */
 	readonly created?: { readonly leaseId: string } | { readonly token: string } | undefined;
@@ -37,6 +41,7 @@ export async function fetchSecret(request: SecretRequest, token: string, deps: F
 	const path = enginePath(request.path, mount, kind === "list" ? "metadata" : "data");
 
 	const askedAtMs = clock.monotonicMs();
+	// Wraps a value that does not expire, and is read again after the default lease duration.
 	const polled = (value: unknown): Fetched => ({
 		value,
 		kind: "static",
@@ -50,12 +55,16 @@ export async function fetchSecret(request: SecretRequest, token: string, deps: F
 	let response: VaultResponse | undefined;
 	try {
 		const query = kind === "list" ? "list=true" : request.query;
-		response = await api(path, { token, query, data: data && mount?.kv === 2 ? { data } : data });
+		// A KV version 2 engine expects the fields of a write inside a `data` object.
+		const body = data && mount?.kv === 2 ? { data } : data;
+		response = await api(path, { token, query, data: body });
 	} catch (error) {
-		// An upgraded engine also returns 404, even though the secret exists.
+		// A KV engine that has been upgraded to version 2 also returns 404 for the old path, even though the secret exists.
 		const isAbsent = hasStatus(error, 404) && !/versioned K\/V/.test(error.reason);
 		const isExpected = isAbsent && (kind === "list" || request.optional === true);
+		// The cached mount may be out of date, which would have made the path wrong.
 		if (hasStatus(error, 403, 404) && !isExpected) mounts.invalidate(mount);
+
 		if (data !== undefined) throw withoutArguments(error, request);
 		if (!isAbsent) throw error;
 	}
@@ -69,10 +78,13 @@ export async function fetchSecret(request: SecretRequest, token: string, deps: F
 	const shared = { created: createdBy(response), warnings: response?.warnings };
 	if (kind === "certificate") {
 		const { issuedCertificate } = await import("./certificate.ts");
-		return { ...fetchedCertificate(issuedCertificate(response?.data ?? {}, path), deps, true), ...shared };
+		const isNew = true;
+		return { ...fetchedCertificate(issuedCertificate(response?.data ?? {}, path), deps, isNew), ...shared };
 	}
 
 	const value = response === undefined ? null : toSecret(response);
+	// A write to a KV engine gets no lease, so that it is never repeated. Only compatibility mode repeats it, as
+	// consul-template does.
 	if (kind === "write" && mount?.kv && !settings.compat) return { value, kind: "static", lease: undefined };
 	return { ...polled(value), ...shared, ...determineLifetime(response ?? {}, mount, askedAtMs, deps) };
 }
@@ -106,6 +118,8 @@ function determineLifetime(
 
 	// The field names in a KV secret are chosen by the user, so they have no special meaning here.
 	const data: Data = (mount?.kv ? undefined : response.data) ?? {};
+	// Vault rotates this secret on a schedule, and `ttl` is the time until the next rotation. Read it again one second
+	// after that.
 	if ("rotation_period" in data || "rotation_schedule" in data) {
 		if (data["ttl"] === 0) throw new DiscoError("VAULT_ANSWER_INVALID", "Vault is rotating the secret (its ttl is 0)");
 		if (typeof data["ttl"] === "number") return withLifetime("static", data["ttl"] + 1, 1);
@@ -116,13 +130,16 @@ function determineLifetime(
 	if ("secret_id" in data && typeof data["secret_id_ttl"] === "number")
 		return withLifetime("lease", data["secret_id_ttl"]);
 
+	// Any other secret is static. Its `lease_duration` is only a hint, and can be weeks. So limit it to the default lease
+	// duration, except in compatibility mode and for engines that are known not to be KV.
 	const isLimited = !settings.compat && mount?.kv !== 0;
 	return withLifetime("static", isLimited ? Math.min(seconds, settings.defaultLeaseMs / 1000) : seconds);
 }
 
 /**
- * Determines when to replace a certificate. Vault backdates certificates, so a new one is kept for at least half of its
- * remaining lifetime.
+ * Converts a certificate into a result whose lease says when to replace it: after `settings.threshold` of its validity
+ * period. Vault backdates certificates, so a short-lived one can be past that point as soon as it is issued. A new one
+ * (`isNew`) is therefore kept for at least half of its remaining lifetime.
  */
 export function fetchedCertificate(
 	{ value, fromMs, untilMs }: Certificate,
@@ -131,6 +148,8 @@ export function fetchedCertificate(
 ): Fetched {
 	const { clock, settings } = deps;
 	const leftMs = Math.max(untilMs - clock.nowMs(), 1);
+	// Express the time of replacement as a fraction of the remaining lifetime. It is zero or negative if that time has
+	// passed.
 	const share = 1 - ((untilMs - fromMs) * (1 - settings.threshold)) / leftMs;
 	const grant = { seconds: leftMs / 1000, renewable: false };
 
@@ -141,6 +160,7 @@ export function fetchedCertificate(
 	};
 }
 
+/** Returns the token or lease that Vault created for this response, if any. */
 function createdBy(response: VaultResponse | undefined): Fetched["created"] {
 	if (response?.auth?.client_token) return { token: response.auth.client_token };
 	return response?.lease_id ? { leaseId: response.lease_id } : undefined;

@@ -4,6 +4,7 @@ import type { VaultLayer } from "./blocks.ts";
 const bool = (usage: string) => ({ kind: "bool", usage }) as const;
 const text = (usage: string, placeholder: string) => ({ kind: "string", usage, placeholder }) as const;
 const duration = (usage: string) => ({ kind: "duration", usage }) as const;
+/** Declares an option that is accepted, but not shown in the help text. */
 const hidden = <Kind extends "bool" | "int" | "duration">(kind: Kind) => ({ kind, usage: "", hidden: true }) as const;
 
 /** The options for Vault, which disco-template and disco-env share. */
@@ -46,18 +47,22 @@ export const vaultFlags = {
 	"vault-transport-tls-handshake-timeout": hidden("duration"),
 } as const satisfies FlagSpecs;
 
-/** The options whose configuration key has a different name. */
+/** The configuration keys that cannot be derived from the option's name. */
 const otherKeys: Readonly<Record<string, string>> = { addr: "address", agent_token_file: "vault_agent_token_file" };
 
 /** Converts the options into the equivalent `vault` block: `-vault-ssl-ca-cert` becomes `ssl { ca_cert }`. */
 export function vaultFlagsToLayer(values: ParsedFlags<typeof vaultFlags>["values"]): VaultLayer | undefined {
 	const layer: Record<string, unknown> = {};
+
 	for (const [flag, value] of Object.entries(values)) {
 		if (!Object.hasOwn(vaultFlags, flag)) continue;
 		const name = flag.slice("vault-".length).replaceAll("-", "_");
+		// Some options belong in a nested block. One that is named like the block itself, such as `-vault-ssl`, sets its
+		// `enabled` key.
 		const [, block, key = "enabled"] = /^(retry|ssl|transport)(?:_(.+))?$/.exec(name) ?? [];
 		if (block === undefined) layer[otherKeys[name] ?? name] = value;
 		else layer[block] = { ...(layer[block] as object | undefined), [key]: value };
 	}
+
 	return Object.keys(layer).length === 0 ? undefined : layer;
 }

@@ -10,7 +10,10 @@ import type { TokenKeeper } from "./token.ts";
 
 /** Receives the values of a secret. */
 export interface SecretListener {
-	/** `previousEndMs` is the monotonic time at which the previous value expires, if it does. */
+	/**
+	 * Called with each new value. `previousEndMs` is the monotonic time at which the previous value expires, or undefined
+	 * if it does not expire.
+	 */
 	onValue(value: unknown, previousEndMs: number | undefined): void;
 	/** Called after a failure that will be retried. The failure has already been logged. */
 	onTrouble(error: DiscoError): void;
@@ -49,10 +52,14 @@ export class KeptSecret {
 	#fetched: Fetched | undefined;
 	#fetchedAtMs = Number.NEGATIVE_INFINITY;
 	#lease: LeaseKeeper | undefined;
-	/** When the token that created the lease expires. Set once another token has replaced it. */
+	/**
+	 * When the token that created the lease expires, which also ends the lease. It is set only after another token has
+	 * replaced that one.
+	 */
 	#tokenEndMs: number | undefined;
 	#isDue = true;
 	#loading: Promise<void> | undefined;
+	// The number of consecutive failed fetches.
 	#failures = 0;
 	#timer: Timer | undefined;
 	#isClosed = false;
@@ -90,7 +97,10 @@ export class KeptSecret {
 		if (this.#fetched?.kind === "static" && (kind === "read" || kind === "list")) this.#isDue = true;
 	}
 
-	/** Fetches the secret again if it expires together with the previous token, or if that token could not read it. */
+	/**
+	 * Handles a new token. Fetches the secret again if its lease expires together with the previous token, or if a fetch
+	 * is still needed, for example because that token could not read it.
+	 */
 	tokenChanged(previousEndMs: number | undefined): void {
 		if (this.#fetched?.created !== undefined && !this.#deps.settings.once) {
 			this.#tokenEndMs ??= previousEndMs;
@@ -147,6 +157,7 @@ export class KeptSecret {
 				else causes.failed(id, error, "the lease was not renewed");
 			},
 			onEnding: () => {
+				// With -once, the secret is never replaced. A static secret does not actually expire, so it needs no warning.
 				if (settings.once) {
 					if (kind !== "static") log.warn(`${id}: the secret expires soon and will not be replaced, because of -once`);
 					return;
@@ -157,6 +168,7 @@ export class KeptSecret {
 		});
 	}
 
+	/** Renews the token or lease that Vault created for this secret. `increment` is the requested duration in seconds. */
 	async #renew(created: Fetched["created"], increment: number, timeoutMs: number): Promise<Grant> {
 		const { api, token } = this.#deps;
 		const response =
@@ -178,7 +190,8 @@ export class KeptSecret {
 	#load(): void {
 		if (this.#loading !== undefined || this.listeners.size === 0 || this.#isClosed || !this.#isDue) return;
 		this.#timer?.cancel();
-		// Acquiring the first token calls `tokenChanged` synchronously, so `#loading` must already be set by then.
+		// Start the fetch in a microtask, so that `#pendingFetch` is set first. Acquiring the first token calls
+		// `tokenChanged` synchronously, which would otherwise start a second fetch.
 		this.#loading = Promise.resolve().then(() => this.#fetch());
 	}
 
@@ -193,6 +206,8 @@ export class KeptSecret {
 		} catch (error) {
 			this.#loading = undefined;
 			if (this.#isClosed) return;
+
+			// If the token has been replaced in the meantime, retry immediately with the new one.
 			if (token !== undefined) keeper.refused(token, error);
 			const hasNewToken = token !== undefined && keeper.known !== undefined && keeper.known !== token;
 			if (hasNewToken) this.#load();
@@ -203,6 +218,7 @@ export class KeptSecret {
 
 		this.#loading = undefined;
 		this.accept(fetched);
+		// If the token was replaced during the request, a lease that was just created belongs to the previous token.
 		if (keeper.known !== token) this.tokenChanged(undefined);
 	}
 
@@ -212,7 +228,8 @@ export class KeptSecret {
 		const { retriesMax, firstMs, maxMs } = settings.retry;
 		const retries = this.#failures++;
 
-		// Once the first value has arrived, the program has files or a child that must survive any outage.
+		// Give up only before the first value, or in compatibility mode. Once a value has arrived, the program has files or
+		// a child process that must survive any outage.
 		const mayGiveUp = this.#fetched === undefined || settings.compat;
 		if (mayGiveUp && (retries >= retriesMax || this.#isPermanent(error))) {
 			const suffix = retries > 0 ? ` (exceeded maximum retries: ${retries})` : "";
@@ -224,12 +241,13 @@ export class KeptSecret {
 		}
 
 		causes.failed(id, error, "retrying");
+		// While the current value is still valid, retry after at most half of its remaining lifetime.
 		const leftMs = (this.endMs ?? 0) - clock.monotonicMs();
 		const limitMs = leftMs > 0 ? Math.min(maxMs, Math.max(firstMs, leftMs / 2)) : maxMs;
 		this.#scheduleLoad(withJitter(backoffMs({ firstMs, maxMs: limitMs }, retries + 1), 1 / 4, random));
 
 		for (const listener of this.listeners) {
-			// A listener that was added by a reload has no value yet.
+			// A listener that was added by a reload has no value yet, so give it the last one that we have.
 			if (this.#fetched !== undefined && !this.#served.has(listener)) this.#serve(listener, undefined);
 			listener.onTrouble(error);
 		}
@@ -238,10 +256,8 @@ export class KeptSecret {
 	#isPermanent(error: DiscoError): boolean {
 		const { once, source } = this.#deps.settings;
 		const code = errorCode(error) ?? "";
-		return (
-			permanentErrorCodes.has(code) ||
-			(once && loginErrorCodes.has(code)) ||
-			(code === "VAULT_TOKEN_INVALID" && source.kind === "text")
-		);
+		// A token that is specified as text cannot change while the program runs.
+		const isFixedTokenInvalid = code === "VAULT_TOKEN_INVALID" && source.kind === "text";
+		return permanentErrorCodes.has(code) || (once && loginErrorCodes.has(code)) || isFixedTokenInvalid;
 	}
 }

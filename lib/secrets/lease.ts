@@ -2,12 +2,15 @@ import { backoffMs } from "../async/backoff.ts";
 import type { Clock, Timer } from "../env/index.ts";
 import { hasStatus, requestMsMax } from "./api.ts";
 
-/** The lifetime of a token or a secret. Times are monotonic. */
+/**
+ * The lifetime of a token or a secret. Vault grants it for a limited duration, and each renewal is a new grant. Times
+ * are monotonic.
+ */
 export interface Lease {
 	/** When the last grant was requested from Vault, and when that grant expires. */
 	readonly grantedAtMs: number;
 	readonly endMs: number;
-	/** The longest grant so far. Grants become shorter near the maximum lifetime. */
+	/** The duration of the longest grant so far. Grants become shorter as the lease approaches its maximum lifetime. */
 	readonly fullMs: number;
 	readonly renewable: boolean;
 	/** For a lease that cannot be renewed: the fraction of its lifetime after which the secret is replaced. */
@@ -16,6 +19,10 @@ export interface Lease {
 	readonly failed?: { readonly count: number; readonly atMs: number } | undefined;
 }
 
+/**
+ * The next action for a lease, and when it is due. `renew` extends the lease, and `replace` obtains a new secret or
+ * token.
+ */
 export interface Step {
 	readonly action: "renew" | "replace";
 	readonly atMs: number;
@@ -25,8 +32,8 @@ const retryDelay = { firstMs: 250, maxMs: 60_000 };
 
 /**
  * Returns the next step for a lease. A lease is renewed after two thirds of each grant, and failed renewals are
- * retried. It is replaced when only a fifth of a full grant is left. If it cannot be replaced, failed renewals are
- * retried until it expires.
+ * retried. It is replaced when its remaining time falls to a fifth of the longest grant. If it cannot be replaced,
+ * failed renewals are retried until it expires.
  */
 export function nextStep(lease: Lease, canReplace: boolean): Step {
 	const { grantedAtMs, endMs, fullMs, failed } = lease;
@@ -35,6 +42,7 @@ export function nextStep(lease: Lease, canReplace: boolean): Step {
 	const replaceAtMs = failed !== undefined && !canReplace ? endMs : endMs - fullMs / 5;
 	let renewAtMs = grantedAtMs + ((endMs - grantedAtMs) * 2) / 3;
 	if (failed !== undefined) {
+		// Shorten the backoff as the replacement approaches, so that there is time for more attempts.
 		const pauseMs = Math.min(backoffMs(retryDelay, failed.count), (replaceAtMs - failed.atMs) / 2);
 		renewAtMs = failed.atMs + Math.max(pauseMs, retryDelay.firstMs);
 	}
@@ -106,6 +114,7 @@ export class LeaseKeeper {
 		} catch (error) {
 			failure = error;
 			const failed = { count: (lease.failed?.count ?? 0) + 1, atMs: clock.monotonicMs() };
+			// If the lease no longer exists, mark it as expired, so that the next step replaces it immediately.
 			this.#lease = isGone(error) ? { ...lease, endMs: askedAtMs, renewable: false } : { ...lease, failed };
 		}
 

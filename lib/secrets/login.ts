@@ -51,9 +51,16 @@ export class Login {
 	readonly #method: AuthMethod;
 	readonly #jwt: string | undefined;
 	readonly #removesFiles: boolean;
-	/** The last content of a file that is removed after login, and the credential that was derived from it. */
+	/**
+	 * The last content of the credential file, and the credential that was derived from it. Later logins need it, because
+	 * the file may be removed after the first one.
+	 */
 	#cached: { readonly text: string; readonly credential: string } | undefined;
 
+	/**
+	 * `jwt` is a Kubernetes service account token to use instead of the token file. With `removesFiles`, a credential
+	 * file is removed after a successful login, as Vault Agent does.
+	 */
 	constructor(method: AuthMethod, jwt: string | undefined, removesFiles: boolean) {
 		this.#method = method;
 		this.#jwt = jwt;
@@ -63,6 +70,7 @@ export class Login {
 	/** Errors: `VAULT_LOGIN_REFUSED`, `CREDENTIAL_UNREADABLE`, and any error from the API. */
 	async logIn(api: Api): Promise<Auth> {
 		const { type = "", mount_path, namespace, config = {} } = this.#method;
+		// The mount path may be written with or without `auth/` and surrounding slashes.
 		const path = `auth/${(mount_path || type).replace(/^\/?auth\/|^\/|\/$/g, "")}/login`;
 		const { data, used } = await this.#credentials(api);
 
@@ -92,6 +100,7 @@ export class Login {
 			return { data: { role, jwt }, used: config.remove_jwt_after_reading === false ? undefined : path };
 		}
 
+		// The remaining method is AppRole.
 		const role_id = readCredential(config.role_id_file_path ?? "");
 		if (!secretPath) return { data: { role_id } };
 		const secret_id = await this.#readOrReuse(secretPath, (text) =>
@@ -101,6 +110,10 @@ export class Login {
 		return { data: { role_id, secret_id }, used };
 	}
 
+	/**
+	 * Reads a credential from a file, or returns the cached one if the file is no longer readable. `convert` runs only
+	 * when the content has changed, because unwrapping works only once.
+	 */
 	async #readOrReuse(path: string, convert: (text: string) => Promise<string>): Promise<string> {
 		let text: string;
 		try {

@@ -25,6 +25,8 @@ export class Mounts {
 	 */
 	async of(path: string, token: string): Promise<Mount | undefined> {
 		const [first = ""] = path.split("/");
+		// A lookup in progress for the same first segment probably finds our mount too, so wait for it and check again. If
+		// it finds nothing, query Vault for our own path.
 		for (;;) {
 			for (const mount of this.#known) if (`${path}/`.startsWith(mount.path)) return mount;
 			const other = this.#pendingLookups.get(first);
@@ -64,9 +66,12 @@ export class Mounts {
  * the other lacks.
  */
 function findMountPrefix(path: string, mount: string): string | undefined {
+	// Remove leading segments, which may be namespaces, from the mount until the path starts with it.
 	for (let rest = mount; rest.includes("/"); rest = rest.slice(rest.indexOf("/") + 1)) {
 		if (path.startsWith(rest)) return rest;
 	}
+
+	// Otherwise the path may have a namespace before the mount.
 	const at = path.indexOf(`/${mount}`);
 	return at < 0 ? undefined : path.slice(0, at + 1) + mount;
 }

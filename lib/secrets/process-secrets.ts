@@ -24,7 +24,10 @@ export class ProcessSecrets {
 	#config: VaultConfig;
 	/** The Vault client for `#config`, created on first use. */
 	#opening: Promise<Vault> | undefined;
-	/** One Vault client for each token used so far. The last one is active. */
+	/**
+	 * One Vault client for each server and token configured so far. The last one is active. The earlier ones are kept so
+	 * that their leases can be revoked at exit.
+	 */
 	readonly #vaults: Vault[] = [];
 
 	constructor(config: VaultConfig, options: Options) {
@@ -49,6 +52,7 @@ export class ProcessSecrets {
 		const { vault, autoAuth, lasts, dry } = this.#config;
 		const isConfigured = autoAuth !== undefined || (vault.renew_token ?? Boolean(vault.address || vault.token));
 		if (!isConfigured || !lasts || dry || vault.enabled === false) return;
+
 		this.#open()
 			.then((opened) => opened.keepToken())
 			.catch((error: unknown) => this.log.warn(`vault.token: ${errorMessage(error)}`));
@@ -78,6 +82,7 @@ export class ProcessSecrets {
 		await Promise.all(this.#vaults.splice(0).map((vault) => vault.close()));
 	}
 
+	/** Returns the Vault client for the current configuration, reusing the previous one if possible. */
 	#open(): Promise<Vault> {
 		this.#opening ??= import("./index.ts").then(({ Vault, vaultSettings }) => {
 			const settings = vaultSettings(this.#config, this.#options.variables);

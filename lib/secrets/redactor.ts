@@ -3,27 +3,34 @@ import { ExactNumber } from "./exact-json.ts";
 
 export const redacted = "[redacted]";
 
-/** Shorter strings occur in almost every message, so they are hidden only where an error quotes them. */
+/**
+ * Secrets shorter than this are not redacted here, because such strings occur in almost every message. Callers hide
+ * them only where an error quotes them.
+ */
 const lengthMin = 4;
-/** Shorter strings are replaced only as whole words. */
+/** Secrets shorter than this are redacted only where they form a whole word, and not inside a longer word. */
 const partLengthMin = 8;
 
 /** Tracks the secrets of a process and removes them from messages. */
 export class Redactor {
 	/**
-	 * The current and previous value of each source, because files and child processes may still hold the previous one.
+	 * The current and previous value of each secret, by ID. The previous value is redacted too, because files and child
+	 * processes may still hold it.
 	 */
 	readonly #values = new Map<string, readonly unknown[]>();
+	// All strings to redact, longest first so that a secret that contains another one is replaced as a whole. It is
+	// undefined if it must be rebuilt from `#values`.
 	#texts: readonly string[] | undefined = [];
 
 	/**
-	 * Registers all strings and numbers in a value, at any depth. `members` selects parts of it, such as
-	 * `Auth.ClientToken`.
+	 * Registers all strings and numbers in a value, at any depth, as secret. If `members` is set, only those parts of the
+	 * value are secret. Each member is a dotted path such as `Auth.ClientToken`.
 	 */
 	add(id: string, value: unknown, members?: readonly string[]): void {
 		const parts = members?.map((member) => member.split(".").reduce(getMember, value)) ?? value;
 		const [current] = this.#values.get(id) ?? [];
 		if (current !== undefined && JSON.stringify(current) === JSON.stringify(parts)) return;
+
 		this.#values.set(id, [parts, current]);
 		this.#texts = undefined;
 	}
@@ -50,13 +57,20 @@ export class Redactor {
 
 	/** Returns a logger that removes the secrets from every line. */
 	guard(log: Logger): Logger {
-		const at = (level: LogLevel) => (message: string, fields?: Fields) => {
+		const wrap = (level: LogLevel) => (message: string, fields?: Fields) => {
+			// Skip the work if lines at this level are discarded anyway.
 			if (log.isRead?.(level) === false) return;
 			const entries = Object.entries(fields ?? {});
 			const safe = entries.map(([name, value]) => [name, typeof value === "string" ? this.redact(value) : value]);
 			log[level](this.redact(message), Object.fromEntries(safe));
 		};
-		const levels = { trace: at("trace"), debug: at("debug"), info: at("info"), warn: at("warn"), error: at("error") };
+		const levels = {
+			trace: wrap("trace"),
+			debug: wrap("debug"),
+			info: wrap("info"),
+			warn: wrap("warn"),
+			error: wrap("error"),
+		};
 		return { ...log, ...levels, named: (module) => this.guard(log.named(module)) };
 	}
 }
@@ -86,11 +100,15 @@ function quotedForms(text: string): readonly string[] {
 	];
 }
 
-/** Returns a copy of a value in which the strings and numbers under these members are redacted. */
+/**
+ * Returns a copy of a value in which the strings and numbers under `members` (dotted paths) are redacted. Numbers
+ * become 0. `path` is the position of `value` in the outermost value.
+ */
 export function withoutMembers(value: unknown, members: readonly string[], path = ""): unknown {
 	const isSecret = members.some((member) => `${path}.`.startsWith(`.${member}.`));
 	if (typeof value === "string") return isSecret ? redacted : value;
 	if (typeof value === "number" || value instanceof ExactNumber) return isSecret ? 0 : value;
+
 	if (Array.isArray(value)) return value.map((item) => withoutMembers(item, members, path));
 	if (typeof value !== "object" || value === null) return value;
 	const entries = Object.entries(value).map(([name, item]) => [name, withoutMembers(item, members, `${path}.${name}`)]);

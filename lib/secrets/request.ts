@@ -12,6 +12,10 @@ export interface CertificateFile {
 export interface SecretRequest {
 	/** The name used in logs. It includes the arguments only as a hash. */
 	readonly id: string;
+	/**
+	 * `read`, `list` and `write` are the Vault operations with those names. `certificate` is a write that issues a
+	 * certificate, unless a usable one is already stored in `files`.
+	 */
 	readonly kind: "read" | "list" | "write" | "certificate";
 	readonly path: string;
 	readonly query?: string;
@@ -21,8 +25,8 @@ export interface SecretRequest {
 	/** Files that may already contain the certificate. */
 	readonly files?: readonly CertificateFile[];
 	/**
-	 * The output files of all templates that use certificates. A template that has not reached this call yet may hold the
-	 * key or the CA.
+	 * The output files of all templates that use certificates. They are searched for the key and the CA, because the
+	 * template that wrote those may not have made its request yet.
 	 */
 	readonly otherPaths?: readonly string[];
 }
@@ -42,7 +46,10 @@ export interface Secret {
 /** The members of a `Secret` that must not be shown. */
 export const secretMembers = ["Data", "Auth.ClientToken", "WrapInfo.Token"] as const;
 
-/** Returns a path without leading or trailing slashes. Error: `DEPENDENCY_FORMAT`. */
+/**
+ * Returns a path without leading, trailing or repeated slashes. `kind` names the request in the error. Error:
+ * `DEPENDENCY_FORMAT`.
+ */
 export function secretPath(text: string, kind: string): string {
 	const parts = text
 		.trim()
@@ -63,7 +70,10 @@ export function readRequest(text: string, optional: boolean): SecretRequest {
 	const path = secretPath(decoded, "vault.read");
 
 	const encoded = query && new URLSearchParams(query).toString();
-	const suffix = encoded === "" ? "" : /^version=\d+$/.test(encoded) ? `.v${encoded.slice(8)}` : `?${encoded}`;
+	// The ID shows a query that only selects a version as `.v3`, and any other query as it is.
+	const isVersionQuery = /^version=\d+$/.test(encoded);
+	const querySuffix = isVersionQuery ? `.v${encoded.slice("version=".length)}` : `?${encoded}`;
+	const suffix = encoded === "" ? "" : querySuffix;
 	return { id: `vault.${optional ? "get" : "read"}(${path}${suffix})`, kind: "read", path, query: encoded, optional };
 }
 

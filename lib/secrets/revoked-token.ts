@@ -1,7 +1,10 @@
 import { type Api, hasStatus, VaultError } from "./api.ts";
 import { isGone } from "./lease.ts";
 
-/** The default policy allows the first path, and every valid token may read the second one. */
+/**
+ * A token counts as revoked if Vault denies it both of these paths. The default policy allows the first one, and every
+ * valid token may read the second one.
+ */
 const probedPaths = ["auth/token/lookup-self", "sys/internal/ui/mounts"];
 
 /**
@@ -13,8 +16,10 @@ export function withRevokedTokenDetection(api: Api): Api {
 	const checks = new Map<string, Promise<boolean>>();
 
 	async function isRevoked(token: string, timeoutMs: number | undefined): Promise<boolean> {
-		for (const path of probedPaths)
-			if (!(await api(path, { token, timeoutMs }).then(() => false, isDenied))) return false;
+		for (const path of probedPaths) {
+			const wasDenied = await api(path, { token, timeoutMs }).then(() => false, isDenied);
+			if (!wasDenied) return false;
+		}
 		return true;
 	}
 
@@ -26,6 +31,7 @@ export function withRevokedTokenDetection(api: Api): Api {
 			const check = checks.get(token) ?? isRevoked(token, timeoutMs).finally(() => checks.delete(token));
 			checks.set(token, check);
 			if (!(await check)) throw error;
+			// Throw the error that Vault itself would return for a revoked token.
 			throw new VaultError(403, "permission denied; invalid token", `${data === undefined ? "GET" : "PUT"} ${path}`);
 		});
 }

@@ -12,12 +12,17 @@ export interface VaultConfig {
 	readonly once: boolean;
 	/** The program keeps running after it has fetched the secrets, so tokens and leases must be renewed. */
 	readonly lasts: boolean;
-	/** The program only shows what it would do, so it revokes its leases and leaves files alone. */
+	/** The program only shows what it would do (a dry run), so it revokes its leases and does not change any files. */
 	readonly dry: boolean;
+	/** The program behaves like consul-template or envconsul where it would otherwise differ. */
 	readonly compat: boolean;
 }
 
-/** Where the token comes from. An empty `text` means no token, because a proxy may add one. */
+/**
+ * Where the token comes from: directly from the configuration or the environment (`text`), from a file that is checked
+ * for changes (`file`), or from a login with an auth method (`login`). An empty `text` means that requests carry no
+ * token, which works if a proxy adds one.
+ */
 export type TokenSource =
 	| { readonly kind: "text"; readonly text: string }
 	| { readonly kind: "file"; readonly path: string }
@@ -28,11 +33,16 @@ export interface VaultSettings extends Omit<VaultConfig, "vault" | "autoAuth"> {
 	readonly namespace: string;
 	readonly userAgent: string;
 	readonly source: TokenSource;
+	/** The files to which each new token is written. */
 	readonly sinks: AutoAuth["sinks"];
+	/** Whether the configured token is a wrapping token that must be exchanged for the real one. */
 	readonly unwraps: boolean;
 	readonly renewsToken: boolean;
+	/** How long to wait before reading a secret without a lease again. */
 	readonly defaultLeaseMs: number;
+	/** The fraction of its lifetime after which a secret that cannot be renewed is replaced. */
 	readonly threshold: number;
+	/** Whether leases are revoked at exit. */
 	readonly revokes: boolean;
 	readonly retry: { readonly retriesMax: number; readonly firstMs: number; readonly maxMs: number };
 }
@@ -47,7 +57,10 @@ export function vaultSettings({ vault, autoAuth, ...mode }: VaultConfig, variabl
 
 	const source = tokenSource(vault, autoAuth, variable, variables["HOME"]);
 	const address = vault.address || (variable("AGENT_ADDR") ?? variable("ADDR") ?? "https://127.0.0.1:8200");
-	const { enabled = true, attempts = mode.once || mode.compat ? 12 : 0, backoff, max_backoff } = vault.retry ?? {};
+	// 0 attempts means no limit.
+	const defaultAttempts = mode.once || mode.compat ? 12 : 0;
+	const { enabled = true, attempts = defaultAttempts, backoff, max_backoff } = vault.retry ?? {};
+	const attemptsLimit = attempts > 0 ? attempts : Number.POSITIVE_INFINITY;
 
 	return {
 		...mode,
@@ -65,7 +78,7 @@ export function vaultSettings({ vault, autoAuth, ...mode }: VaultConfig, variabl
 		threshold: vault.lease_renewal_threshold ?? 0.9,
 		revokes: vault.revoke_on_exit === true || (mode.dry && !mode.compat),
 		retry: {
-			retriesMax: !enabled ? 0 : attempts > 0 ? attempts : Number.POSITIVE_INFINITY,
+			retriesMax: enabled ? attemptsLimit : 0,
 			firstMs: backoff || 250,
 			maxMs: max_backoff || 60_000,
 		},
@@ -76,7 +89,7 @@ type Variable = (name: string) => string | undefined;
 
 /**
  * Returns the settings for connecting to a server. `variable` looks up the server's environment variables by their name
- * without the prefix.
+ * without the prefix, such as `CACERT` for `VAULT_CACERT`.
  */
 export function connectionSettings(
 	name: string,
@@ -84,7 +97,9 @@ export function connectionSettings(
 	variable: Variable,
 	variables: Variables,
 ): ConnectionSettings {
-	const scheme = (ssl.enabled ?? Object.keys(ssl).length > 0) ? "https" : "http";
+	// Any `ssl` setting turns on TLS, unless `enabled` is false.
+	const usesTls = ssl.enabled ?? Object.keys(ssl).length > 0;
+	const scheme = usesTls ? "https" : "http";
 	const certFile = ssl.cert || variable("CLIENT_CERT");
 
 	return {
@@ -97,7 +112,8 @@ export function connectionSettings(
 			certFile,
 			keyFile: ssl.key || (variable("CLIENT_KEY") ?? certFile),
 			serverName: ssl.server_name || variable("TLS_SERVER_NAME"),
-			// Example files combine `enabled = false` with `verify = false`, which must not disable verification.
+			// Example configurations often combine `enabled = false` with `verify = false`. If the address is https://
+			// anyway, that must not disable verification.
 			verify: ssl.enabled === false || (ssl.verify ?? parseBool(variable("SKIP_VERIFY") ?? "") !== true),
 		},
 		connectMs: transport.dial_timeout || 10_000,
@@ -107,6 +123,10 @@ export function connectionSettings(
 	};
 }
 
+/**
+ * Chooses the token's source. The configuration comes first, then the environment, `~/.vault-token` and the Kubernetes
+ * login.
+ */
 function tokenSource(
 	vault: VaultLayer,
 	autoAuth: AutoAuth | undefined,

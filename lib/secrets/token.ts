@@ -9,9 +9,11 @@ import { createLease, type Grant, isGone, LeaseKeeper } from "./lease.ts";
 import { type Auth, Login, parseVaultToken, readCredential, unwrap } from "./login.ts";
 import type { VaultSettings } from "./settings.ts";
 
+/** The name of the token in log lines. */
 const subject = "vault.token";
 /** How often to check the token file. */
 const filePollMs = 1_000;
+/** The delay before a token's lifetime is looked up, if that is not urgent. */
 const examineAfterMs = 1_000;
 const retryDelay = { firstMs: 250, maxMs: 15_000 };
 
@@ -62,11 +64,15 @@ export class TokenKeeper {
 		return this.#token;
 	}
 
+	/** Returns the token, and acquires one first if necessary. */
 	async current(): Promise<string> {
 		return this.#token ?? this.#acquire();
 	}
 
-	/** Handles a failed request. If Vault no longer recognizes the token, a new one is acquired. */
+	/**
+	 * Handles a request with this token that has failed. After a 403, a token file is read again. A token from a login is
+	 * dropped if Vault no longer recognizes it, so that the next request logs in again.
+	 */
 	refused(token: string, error: unknown): void {
 		if (token !== this.#token || !hasStatus(error, 403)) return;
 		if (this.#options.settings.source.kind === "file") this.#readFileAgain();
@@ -112,6 +118,7 @@ export class TokenKeeper {
 		}
 
 		const text = source.kind === "file" ? readCredential(source.path) : source.text;
+		// If the text is unchanged, repeat the previous result, because a wrapping token can be unwrapped only once.
 		if (text === this.#lastRead?.text) {
 			if (this.#lastRead.error !== undefined) throw this.#lastRead.error;
 			return this.#token ?? "";
@@ -130,6 +137,7 @@ export class TokenKeeper {
 		}
 	}
 
+	/** Makes this the current token, starts tracking its lifetime, and reports the change. */
 	#use(token: string, login?: { readonly auth: Auth; readonly askedAtMs: number }): string {
 		const { settings, onChange } = this.#options;
 		const previousEndMs = this.endMs;
@@ -144,8 +152,10 @@ export class TokenKeeper {
 				const { lease_duration: seconds, renewable } = login.auth;
 				this.#maintainLease(token, { seconds, renewable: renewable && renewsToken }, login.askedAtMs);
 			} else if (renewsToken || (source.kind === "text" && !compat)) {
+				// A token that we do not renew is tracked too, so that we can warn before it expires.
 				const examine = () => this.#runWithRetries(() => this.#examine(token));
-				// A command that exits immediately needs no renewal, and fetching the secrets takes priority.
+				// Delay the request unless renewal is certainly needed. A command that exits immediately then never makes it,
+				// and the secrets are fetched first.
 				if (renewsToken && !settings.once) examine();
 				else this.#retry = this.#options.clock.after(examineAfterMs, examine);
 			}
@@ -169,7 +179,7 @@ export class TokenKeeper {
 		);
 	}
 
-	/** Determines the lifetime of a token that was given to us, and starts tracking its lease. */
+	/** Determines the lifetime of a token that did not come from our own login, and starts tracking its lease. */
 	async #examine(token: string): Promise<void> {
 		const { clock, settings, log } = this.#options;
 		const askedAtMs = clock.monotonicMs();
@@ -202,9 +212,11 @@ export class TokenKeeper {
 
 	#maintainLease(token: string, grant: Grant, askedAtMs: number): void {
 		const { clock, causes, log, settings } = this.#options;
+		// A token without a duration never expires.
 		if (!(grant.seconds > 0)) return;
 
-		this.#lease = new LeaseKeeper(createLease(grant, askedAtMs, 0.8), {
+		const replaceAfterFraction = 0.8;
+		this.#lease = new LeaseKeeper(createLease(grant, askedAtMs, replaceAfterFraction), {
 			clock,
 			canReplace: this.#login !== undefined,
 			renew: (_lease, timeoutMs) => this.#renew(token, timeoutMs),

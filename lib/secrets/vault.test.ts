@@ -110,7 +110,7 @@ describe("a Vault that fails", () => {
 		server.data.set("old/a", { v: 1 });
 		const vault = server.open({ vault: { token: "root", retry: { attempts: 1 } } });
 		const { values, failures } = await server.follow(vault, read("old/a"));
-		server.override = () => "away";
+		server.override = () => "unreachable";
 		await server.clock.advanceAsync(2 * hourMs);
 		server.override = () => undefined;
 		server.data.set("old/a", { v: 2 });

@@ -34,14 +34,19 @@ export interface VaultOptions {
 const unusedMsMax = 300_000;
 /** Timeout for each revocation request at exit. */
 const revokeMs = 5_000;
-/** Maximum number of leases to remember for revocation. Older ones were replaced long ago. */
+/**
+ * Maximum number of leases to remember for revocation at exit. Older ones are forgotten, because they were replaced
+ * long ago.
+ */
 const createdMax = 10_000;
 
 /** Holds the Vault token and secrets of a process, so that they survive configuration reloads. */
 export class Vault {
 	readonly #options: VaultOptions;
 	readonly #deps: { -readonly [Name in keyof SecretDependencies]: SecretDependencies[Name] };
+	/** The secrets by request ID. `unused` is the timer that removes a secret after its last listener has left. */
 	readonly #secrets = new Map<string, { readonly secret: KeptSecret; unused?: Timer | undefined }>();
+	/** The leases and tokens that Vault has created for us, so that they can be revoked at exit. */
 	readonly #created: NonNullable<Fetched["created"]>[] = [];
 	#connection: Connection;
 	#sinkWrites: Promise<void> = Promise.resolve();
@@ -104,18 +109,21 @@ export class Vault {
 		this.#secrets.set(id, kept);
 		kept.unused?.cancel();
 
+		// Reuse a certificate from an earlier run if it is not due for replacement yet.
 		if (certificates !== undefined && secret.fetched === undefined) {
+			const isNew = false;
 			const stored = certificates
 				.storedCertificates(request)
-				.map((cert) => fetchedCertificate(cert, this.#deps, false));
+				.map((cert) => fetchedCertificate(cert, this.#deps, isNew));
 			const fresh = stored.find((fetched) => (fetched.lease?.share ?? 0) > 0 && !this.#isTaken(fetched));
 			if (fresh !== undefined) secret.accept(fresh);
 		}
 
 		signal.addEventListener("abort", () => {
 			secret.listeners.delete(listener);
-			// With -once, the child keeps using the secret until it exits.
+			// With -once, the child process keeps using the secret until it exits, so the secret must not be dropped.
 			if (secret.listeners.size > 0 || settings.once) return;
+
 			kept.unused?.cancel();
 			kept.unused = clock.after(unusedMsMax, () => {
 				this.#secrets.delete(id);
@@ -154,14 +162,14 @@ export class Vault {
 		const stopped = this.stop();
 
 		if (settings.revokes) {
-			// A read in progress may still create a lease.
+			// Wait, for a limited time, for reads in progress, because they may still create a lease.
 			await new Promise<void>((resolve) => {
 				const timer = clock.after(revokeMs, resolve);
 				void stopped.then(() => timer.cancel()).then(resolve);
 			});
 
-			// Revoking a token also revokes its leases. A token that was written to a sink is kept, because other programs
-			// use it.
+			// Revoking our login token also revokes its leases, so they need no separate requests. A token that was written
+			// to a sink file is not revoked, because other programs use it.
 			const ownToken = settings.sinks.length === 0 ? token.own : undefined;
 			const isTokenRevoked = ownToken !== undefined && (await this.#revoke({ token: ownToken })) === undefined;
 			const results = isTokenRevoked ? [] : await Promise.all(this.#created.map((created) => this.#revoke(created)));
@@ -181,7 +189,7 @@ export class Vault {
 		try {
 			if ("token" in created) await api("auth/token/revoke-self", call);
 			else {
-				// A policy may allow only one of the two forms of this request.
+				// Vault accepts the lease ID in the path or in the body. Try both, because a policy may allow only one of them.
 				await api(`sys/leases/revoke/${created.leaseId}`, call).catch((error: unknown) => {
 					if (!hasStatus(error, 403)) throw error;
 					return api("sys/leases/revoke", { ...call, data: { lease_id: created.leaseId } });
@@ -206,12 +214,15 @@ export class Vault {
 	async #withLoginCertificate<T>(run: (api: Api) => Promise<T>): Promise<T> {
 		const { settings } = this.#deps;
 		const connection = this.#connect({ ...loginConnection(settings), idleMs: 0 });
-		// The file may now hold a different certificate, which must also be presented when the new token is renewed.
+		// The file may now hold a different certificate. Reconnect, because the main connection must present that same
+		// certificate to renew the new token.
 		if (methodConfig(settings).client_cert) this.#reconnect();
 		return run(vaultApi(connection, settings)).finally(() => connection.close());
 	}
 
+	/** Registers a result's secret parts with the redactor, and remembers its lease for revocation. */
 	#recordFetched(id: string, { value, kind, created }: Fetched): void {
+		// An array is a list of names, which are not secret.
 		if (!Array.isArray(value))
 			this.#options.redactor.add(id, value, kind === "certificate" ? [...secretMembers, "Key"] : secretMembers);
 		if (created !== undefined && this.#created.push(created) > createdMax) this.#created.shift();
@@ -239,10 +250,12 @@ export class Vault {
 	}
 }
 
+/** Returns the `config` block of the auth method, or an empty object if the token does not come from a login. */
 function methodConfig({ source }: VaultSettings) {
 	return (source.kind === "login" && source.method.config) || {};
 }
 
+/** Returns the connection settings for logins, in which the auth method's certificates replace the configured ones. */
 function loginConnection(settings: VaultSettings): ConnectionSettings {
 	const { ca_cert, client_cert, client_key } = methodConfig(settings);
 	const tls = {

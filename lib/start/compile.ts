@@ -1,7 +1,10 @@
 /**
  * Stores V8's compiled code next to the built programs, so that they start faster:
- * `node dist/disco.compile.js [PROGRAM ...]`. V8 can use that code only in the Node version that stored it, so run this
- * with the Node that will run the programs. It does nothing if the stored code is already usable.
+ * `node dist/disco.compile.js [PROGRAM ...]`. V8 compiles a function only when it is called, so this script runs each
+ * program with sample arguments against a fake agent.
+ *
+ * V8 can use the stored code only in the Node version that stored it, so run this with the Node that will run the
+ * programs. It does nothing if the stored code is already usable.
  */
 import { spawn } from "node:child_process";
 import { existsSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
@@ -19,14 +22,18 @@ import { packCompiled } from "./stored.ts";
 /** Timeout for one sample run. */
 const runMs = 60_000;
 
-/** The exports of dist/NAME.js, which exist only when another script loads it. */
+/**
+ * The exports of dist/NAME.js, which starts a program. It exports them, instead of running the program, when another
+ * script loads it.
+ */
 interface Starter {
-	/** The name of the file that holds the program's first part. */
+	/** The file name of the program's main part. A built program is split into parts, which are loaded on demand. */
 	readonly main: string;
 	readonly run: (onCompiled: Parameters<typeof runParts>[3]) => void;
 }
 
 keepDebuggerClosed();
+/** `--run PROGRAM ARGS...` is internal: this script starts itself that way for each sample run. */
 const [first = "", ...others] = process.argv.slice(2);
 if (first === "--run") record(others);
 else {
@@ -48,13 +55,15 @@ function isStored(program: string): boolean {
 function record([program = "", ...args]: readonly string[]): void {
 	const path = join(__dirname, `${program}.js`);
 
-	// V8 rejects functions that were stored under different flags than the next start uses.
+	// Keep the program from changing V8's flags. V8 rejects stored functions if the flags at the time of storing differ
+	// from those at the next start.
 	v8.setFlagsFromString = () => {};
 	const scripts = new Map<string, Script>();
 	process.argv.splice(1, process.argv.length, path, ...args);
 
 	process.on("exit", () => {
-		// Write the main part last, because `isStored` checks only that one.
+		// Write the main part last, because `isStored` checks only that one. An interrupted run then does not count as
+		// complete.
 		for (const [part, script] of [...scripts].reverse()) {
 			const file = join(__dirname, compiledName(part));
 			const tempFile = `${file}.${process.pid}.new`;
@@ -66,6 +75,7 @@ function record([program = "", ...args]: readonly string[]): void {
 	loadStarter(program).run((part, script) => scripts.set(part, script));
 }
 
+/** Stores the compiled functions of the requested programs, or of all programs if the list is empty. */
 async function storeAll(wanted: readonly string[]): Promise<void> {
 	const needsCompiling = (program: string) => existsSync(join(__dirname, `${program}.js`)) && !isStored(program);
 	const pending = (wanted.length > 0 ? wanted : programs).filter(needsCompiling);
@@ -93,7 +103,10 @@ async function storeAll(wanted: readonly string[]): Promise<void> {
 	}
 }
 
-/** Ignores the output and the exit code, because only the compiled functions are needed. */
+/**
+ * Performs one sample run in a child process. Ignores its output and exit code, because only the compiled functions are
+ * needed.
+ */
 function runOnce(args: readonly string[], dir: string): Promise<void> {
 	const env = { PATH: process.env["PATH"], HOME: dir };
 	const child = spawn(process.execPath, [__filename, "--run", ...args], {

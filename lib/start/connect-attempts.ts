@@ -1,12 +1,18 @@
-/** Long enough for a satellite link, or for one lost SYN, which Linux retransmits after a second. */
+/**
+ * The timeout for connecting to one address of a host. It is long enough for a satellite link, or for one lost SYN,
+ * which Linux retransmits after a second.
+ */
 export const attemptMs = 1_500;
 
 const networkModule = /^(?:node:)?(?:net|tls|https?|http2)$/;
 
 /**
- * Gives all clients in this process more time to connect to each address of a host. Node abandons every address but the
- * last after 250 ms, so a distant server with both an A and an AAAA record would be unreachable without IPv6. Does
- * nothing until `loading` is a network module, because many short commands never load one.
+ * Gives all clients in this process more time to connect to each address of a host. By default, Node abandons every
+ * address but the last after 250 ms. A distant server with both an A and an AAAA record would then be unreachable from
+ * a machine without IPv6.
+ *
+ * Call it for each module that is being loaded. It acts only if `moduleName` is a network module, so that short
+ * commands that never use the network do not have to load `node:net`.
  */
 export function allowDistantServers(loading: string, nodeRequire: (name: string) => unknown): void {
 	if (!networkModule.test(loading)) return;

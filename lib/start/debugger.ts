@@ -1,7 +1,7 @@
 /** Matches the options that enable Node's debugger. */
 const inspectOption = /(?:^|[\s"])--inspect(?:[-_](?:brk|wait))?(?:[=\s"]|$)/;
 
-/** Node opens the debugger from another thread, which will have run within this time. */
+/** After SIGUSR1, Node opens the debugger from another thread. That thread has certainly run within this time. */
 const openedWithinMs = 250;
 
 function ignore(): void {}
@@ -14,11 +14,13 @@ function ignore(): void {}
 export function keepDebuggerClosed(): void {
 	if (process.listeners("SIGUSR1").includes(ignore)) return;
 	process.on("SIGUSR1", ignore);
+	// Leave the debugger open if the user has asked for it.
 	if (inspectOption.test([...process.execArgv, process.env["NODE_OPTIONS"] ?? ""].join(" "))) return;
 
 	// A signal that arrived while Node itself was starting has already opened the debugger, or is about to.
 	closeDebugger();
-	// Node opens it again in the first iteration of the event loop.
+	// Node reopens the debugger in the first iteration of the event loop, so close it then, and once more after the
+	// delay.
 	setImmediate(closeDebugger);
 	setTimeout(closeDebugger, openedWithinMs).unref();
 }

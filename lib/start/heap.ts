@@ -1,4 +1,7 @@
-/** Sizes the heap of an agent. V8 reads its limit only when the process starts. */
+/**
+ * Chooses the heap size of an agent. V8 reads the limit only when the process starts, so changing it requires a
+ * restart.
+ */
 
 const mebibyte = 1024 ** 2;
 const heapOption = /--max[-_]old[-_]space[-_]size=(\d+)/g;
@@ -18,7 +21,8 @@ export function ownMemory(): Memory {
 	const machineBytes = process.getBuiltinModule("node:os").totalmem();
 	const totalBytes = Math.min(machineBytes, process.constrainedMemory() || machineBytes);
 	const limitBytes = process.getBuiltinModule("node:v8").getHeapStatistics().heap_size_limit;
-	// V8's limit includes the young generation, which has 48 MiB in large heaps.
+	// V8's limit includes the young generation (the space for short-lived objects), so subtract that. It has 48 MiB in
+	// large heaps.
 	const heapBytes = givenHeapBytes() ?? limitBytes - Math.min(48 * mebibyte, limitBytes / 8);
 	return { totalBytes, heapBytes: Math.min(heapBytes, limitBytes) };
 }
@@ -30,8 +34,8 @@ function givenHeapBytes(): number | undefined {
 }
 
 /**
- * Returns the heap size in MiB that an agent should have, or undefined if it already has about that much. Node's
- * default limit is capped at 2 or 4 GiB.
+ * Returns the heap size in MiB that an agent should have, which is half of the memory, or undefined if it already has
+ * about that much. Node's default limit is capped at 2 or 4 GiB, which wastes the memory of larger machines.
  */
 export function largerHeap({ totalBytes, heapBytes }: Memory): number | undefined {
 	const wantedBytes = totalBytes / 2;
@@ -47,18 +51,20 @@ export function mayRunServer(args: readonly string[]): boolean {
 
 /**
  * Restarts this program with half of the memory as its heap, unless the user has chosen a size. Returns only if a
- * restart is unnecessary or impossible, in which case the state quota is based on Node's own limit.
+ * restart is unnecessary or impossible. The limit on the size of the server's state is then derived from the current
+ * heap size.
  */
 export function sizeHeap(): void {
 	if (givenHeapBytes() !== undefined) {
-		// This does not change the heap size. It resets the flag, because V8 uses the stored compiled functions only if all
-		// flags have their default values.
+		// V8 uses the stored compiled functions only if all flags have their default values, so reset this flag. The heap
+		// has already been sized, so it keeps its size.
 		process.getBuiltinModule("node:v8").setFlagsFromString("--max-old-space-size=0");
 		return;
 	}
 
 	const { execve } = process as { readonly execve?: Execve };
-	// The new program inherits only the standard streams.
+	// The restarted program inherits only the standard streams. So do not restart if we need other descriptors, such as
+	// an IPC channel or an argument like /dev/fd/63.
 	const hasDescriptors = process.connected === true || process.argv.some((each) => /\/(?:dev|self)\/fd\//.test(each));
 	if (execve === undefined || hasDescriptors || process.platform === "win32") return;
 

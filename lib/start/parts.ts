@@ -7,7 +7,10 @@ import { keepDebuggerClosed } from "./debugger.ts";
 import { unpackCompiled } from "./stored.ts";
 
 type Require = (name: string) => unknown;
-/** A part of a built program: a script, written by `scripts/build.mjs`, that evaluates to this function. */
+/**
+ * A built program is split into parts, which are loaded on demand. Each part is a script, written by
+ * `scripts/build.mjs`, that evaluates to this function.
+ */
 type Part = (
 	exports: object,
 	require: Require,
@@ -21,9 +24,10 @@ type Part = (
 export const compiledName = (part: string) => part.replace(/\.js$/, ".compiled");
 
 /**
- * Runs a built program: `main` and the other parts that it loads from `dir`. Reading compiled functions is much faster
- * than compiling them, and compiling is most of the work in a short-lived program. This adds no risk, because anyone
- * who can modify the compiled functions can also modify the program next to them.
+ * Runs a built program: the part `main` and the other parts that it loads from `dir`. It replaces Node's module loader
+ * so that it can use V8's stored compiled functions. Reading those is much faster than compiling them, and compiling is
+ * most of the work in a short-lived program. This adds no security risk, because anyone who can modify the compiled
+ * functions can also modify the program next to them.
  */
 export function runParts(
 	dir: string,
@@ -62,7 +66,7 @@ export function runParts(
  */
 export function compile(dir: string, part: string): Script {
 	const filename = dir + sep + part;
-	// esbuild writes only ASCII characters.
+	// esbuild writes only ASCII characters, so the faster Latin-1 decoding is sufficient.
 	const source = readFileSync(filename, "latin1");
 
 	let cachedData: Buffer | undefined;

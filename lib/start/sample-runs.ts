@@ -1,12 +1,17 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 
+/** A template that uses the most common template functions. */
 const template = `{{ range services }}{{ range service .Name }}{{ .Node }} {{ .Address }}:{{ .Port }}
 {{ end }}{{ end }}{{ key "a" }}{{ keyOrDefault "b" "c" }}{{ range ls "d" }}{{ .Key }}={{ .Value }}{{ end }}`;
 
+/** The programs for which compiled functions are stored. */
 export const programs: readonly string[] = ["disco", "disco-template", "disco-env", "disco-registrator"];
 
-/** Writes sample templates to `dir`, and returns command lines that exercise each program's most common functions. */
+/**
+ * Writes sample templates to `dir`, and returns command lines that exercise each program's most common functions, so
+ * that V8 compiles them. `address` is a server that responds with `sampleResponse`.
+ */
 export function prepareSampleRuns(
 	address: string,
 	dir: string,

@@ -1,12 +1,12 @@
 /**
- * Size of the header before the compiled functions: the checksum, padded with zeros so that V8's data is aligned to
- * eight bytes.
+ * A file of V8's compiled functions starts with a header of this size. The header holds a checksum, padded with zeros
+ * so that V8's data is aligned to eight bytes.
  */
 const headerBytes = 8;
 
 /**
- * The checksum's seed. It identifies the Node build, because builds with the same V8 can differ in what compiled
- * functions refer to.
+ * The seed of the checksum, which identifies the Node build. A file from another build then fails the check. That is
+ * necessary because compiled functions can be incompatible even between builds with the same V8 version.
  */
 const buildSum = checksum(
 	new TextEncoder().encode([process.platform, process.arch, ...Object.values(process.versions)].join()),
@@ -22,15 +22,18 @@ export function packCompiled(compiled: Buffer): Buffer {
 
 /**
  * Extracts the compiled functions from a stored file. Returns undefined if the file is corrupt or was written by a
- * different Node build. V8 itself checks very little: it runs corrupt functions, which then return wrong results or
- * crash the process.
+ * different Node build. We must check that ourselves, because V8 would run corrupt functions, which then return wrong
+ * results or crash the process.
  */
 export function unpackCompiled(stored: Buffer): Buffer | undefined {
 	const compiled = stored.subarray(headerBytes);
 	return compiled.length > 0 && stored.readInt32LE() === checksum(compiled) ? compiled : undefined;
 }
 
-/** A simple checksum. Loading `node:zlib` for its checksum would take longer than computing this one. */
+/**
+ * Computes a simple checksum, similar to FNV-1a but four bytes at a time. Loading `node:zlib` for its checksum would
+ * take longer than computing this one.
+ */
 function checksum(bytes: Uint8Array, start = buildSum): number {
 	let sum = start ^ bytes.length;
 

@@ -53,7 +53,10 @@ export function parseDestinations(
 export interface TelemetryVariables {
 	readonly DISCO_TELEMETRY?: string | undefined;
 	readonly DISCO_TELEMETRY_HEADERS?: string | undefined;
-	/** Set by disco-edge for `DISCO_METRICS` (metrics/socket.ts). */
+	/**
+	 * The path prefix of the Unix sockets on which programs expose their metrics. disco-edge sets it if `DISCO_METRICS`
+	 * is enabled (see lib/metrics/socket.ts).
+	 */
 	readonly DISCO_METRICS_SOCKETS?: string | undefined;
 }
 
@@ -91,7 +94,8 @@ function parseDestination(text: string, headers: Readonly<Record<string, string>
 	const encoding = url.searchParams.get("encoding") ?? "protobuf";
 	if (encoding !== "protobuf" && encoding !== "json") throw invalid("the metrics encoding must be protobuf or json");
 
-	// Many receivers document their full URL, so strip the endpoint path.
+	// Many receivers document their full URL. Strip `/v1/metrics` or `/v1/traces` from it, because the sender appends
+	// that itself.
 	const path = url.pathname.replace(/(?:\/v1\/(?:metrics|traces))?\/*$/, "");
 	return { kind: "otlp", url: `${url.origin}${path}`, encoding, headers };
 }
@@ -113,6 +117,7 @@ function parseHeaders(text: string): Readonly<Record<string, string>> {
 			try {
 				return [name, decodeURIComponent(value)];
 			} catch {
+				// The value is not valid percent-encoding, so use it as it is.
 				return [name, value];
 			}
 		}),

@@ -1,6 +1,7 @@
 import type { Message } from "./protobuf.ts";
 
-// The OTLP 1.x messages that we send, with the field numbers from its .proto files.
+// The OTLP 1.x messages that we send, with the field numbers from OTLP's .proto files. Each field is `[number, type]`,
+// followed by "repeated" for a list.
 
 const keyValue = { key: [1, "string"], value: [2, { stringValue: [1, "string"] }] } satisfies Message;
 const resource = { attributes: [1, keyValue, "repeated"] } satisfies Message;

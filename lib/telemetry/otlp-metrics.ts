@@ -48,7 +48,7 @@ function pointValue({ value }: MetricPoint): object {
 	const { count, sum, recent, buckets } = value;
 	const common = { count: String(count), sum };
 	if (buckets !== undefined) {
-		// Our buckets are cumulative, but OTLP's are not.
+		// Each of our buckets includes the counts of all lower buckets, but OTLP's do not, so subtract the previous bucket.
 		const counts = [...buckets, count].map((total, at) => String(total - (buckets[at - 1] ?? 0)));
 		return { ...common, bucketCounts: counts, explicitBounds: histogramLimits };
 	}
@@ -63,8 +63,8 @@ export function attributes(labels: Labels): readonly object[] {
 }
 
 /**
- * Converts a time to OTLP's nanosecond string. It keeps microseconds, which would be lost in a JavaScript number of
- * nanoseconds.
+ * Converts a time to OTLP's nanosecond string. It uses a BigInt to keep the microseconds, which would be lost in a
+ * JavaScript number of nanoseconds.
  */
 export function nanoseconds(ms: number): string {
 	return `${BigInt(Math.round(ms * 1000)) * 1000n}`;

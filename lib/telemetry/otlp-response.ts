@@ -25,6 +25,7 @@ export function describePartialSuccess(response: OtlpResponse): string | undefin
  */
 export function describeRejection(response: OtlpResponse): string {
 	const { body } = response;
+	// Field 2 of `google.rpc.Status` is its message.
 	const message = isProtobuf(response) ? decodeFields(body).get(2) : (parseJsonFields(body)["message"] ?? body);
 	const text = asText(message).trim();
 	return text === "" ? "" : quoteShort(text);
@@ -41,6 +42,10 @@ function isProtobuf({ contentType }: OtlpResponse): boolean {
 	return contentType.includes("protobuf");
 }
 
+/**
+ * Field 1 of the response is `partial_success`. Within that, field 1 is the number of rejected items, and field 2 the
+ * message.
+ */
 function parseProtobufPartial(body: Buffer) {
 	const partial = decodeFields(body).get(1);
 	const fields = decodeFields(Buffer.isBuffer(partial) ? partial : Buffer.alloc(0));

@@ -14,7 +14,7 @@ const internal = 1;
 const stepsMax = 1_000;
 /** The delays before each retry. They are short, because later traces have to wait in the meantime. */
 const pausesMs = [500, 1_000, 2_000];
-/** Traces are dropped if the receiver asks for a longer wait. */
+/** Traces are dropped if the receiver asks us to wait longer than this before a retry. */
 const waitMsMax = 5_000;
 
 /**
@@ -22,6 +22,7 @@ const waitMsMax = 5_000;
  * program that performed it.
  */
 export function otlpTraces(traces: readonly Trace[]): object {
+	// OTLP groups spans by the resource that produced them, which for us is a program on a host.
 	const spans = new Map<string, { readonly program: Pick<TraceStep, "Program" | "Host">; readonly spans: object[] }>();
 	const add = (program: Pick<TraceStep, "Program" | "Host">, span: object) => {
 		const key = `${program.Program}\n${program.Host}`;
@@ -43,6 +44,8 @@ export function otlpTraces(traces: readonly Trace[]): object {
 		});
 
 		const { Service, Instance, Node, Check, Index } = trace;
+		// The root span covers the whole change. It is attributed to the server that committed the change, if that is
+		// known.
 		add(
 			{ Program: "disco", Host: trace.Steps.find(({ Name }) => Name === "raft")?.Host ?? Node },
 			{
@@ -67,9 +70,9 @@ export function otlpTraces(traces: readonly Trace[]): object {
 	}
 
 	return {
-		resourceSpans: [...spans.values()].map(({ program, spans: own }) => ({
+		resourceSpans: [...spans.values()].map(({ program, spans: programSpans }) => ({
 			resource: { attributes: attributes({ "service.name": program.Program, "host.name": program.Host }) },
-			scopeSpans: [{ scope: { name: "disco" }, spans: own }],
+			scopeSpans: [{ scope: { name: "disco" }, spans: programSpans }],
 		})),
 	};
 }
@@ -88,6 +91,7 @@ export function createTraceSender(
 		const sender = createOtlpSender(receiver, "traces", deps);
 		const attempt = createFailureReporter("traces", receiver.url, deps.logger);
 		return async (traces: readonly Trace[]) => {
+			// Drop the traces while the receiver's `Retry-After` delay is still running.
 			if (traces.length === 0 || sender.waitMs() > 0) return;
 			await attempt(deps.signal, async () => {
 				for (const batch of splitIntoBatches(traces)) await sendWithRetries(sender, otlpTraces(batch), deps);
@@ -134,6 +138,7 @@ function* splitIntoBatches(traces: readonly Trace[]): Generator<readonly Trace[]
 	if (batch.length > 0) yield batch;
 }
 
+/** Derives a span's ID from its trace and its step number. The root span has an empty `step`. */
 function spanId({ ID }: Trace, step: string): string {
 	return createHash("sha256").update(`${ID}\n${step}`).digest("hex").slice(0, 16);
 }

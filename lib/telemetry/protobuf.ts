@@ -3,9 +3,13 @@ export type Message = Readonly<Record<string, Field>>;
 
 type Field = readonly [number: number, type: Scalar | Message, repeated?: "repeated"];
 
-/** `hex` means bytes, which the JSON form writes as hexadecimal. 64-bit numbers are strings, as in the JSON form. */
+/**
+ * The scalar types. `hex` is a `bytes` field, which the JSON form writes as a hexadecimal string. `fixed64` numbers are
+ * strings, as in the JSON form.
+ */
 type Scalar = "string" | "hex" | "bool" | "enum" | "fixed64" | "double";
 
+/** Protobuf's wire types. */
 const varint = 0;
 const eightBytes = 1;
 const lengthDelimited = 2;
@@ -28,6 +32,7 @@ export function decodeFields(bytes: Buffer): ReadonlyMap<number, number | Buffer
 	const fields = new Map<number, number | Buffer>();
 	let at = 0;
 
+	// A varint holds seven bits per byte, lowest first. The top bit is set in all bytes but the last.
 	const readVarint = () => {
 		let value = 0;
 		for (let factor = 1, byte = 128; byte > 127; factor *= 128) {
@@ -38,6 +43,7 @@ export function decodeFields(bytes: Buffer): ReadonlyMap<number, number | Buffer
 	};
 
 	while (at < bytes.length) {
+		// A field's key is its number times 8, plus its wire type.
 		const key = readVarint();
 		const wireType = key % 8;
 		if (wireType !== varint && wireType !== lengthDelimited) break;

@@ -39,7 +39,8 @@ export function pushMetrics(options: {
 
 		const sender = createOtlpSender(destination, "metrics", options);
 		return async (snapshot, signal) => {
-			// Skipping a push loses nothing, because the values are totals since the start.
+			// The receiver has asked us to wait. Skipping a push loses nothing, because the values are totals since the
+			// start.
 			if (sender.waitMs() > 0) return;
 			await attempt(signal, () =>
 				sender.send(otlpMetrics(snapshot, { resource, startMs, nowMs: clock.nowMs() }), signal),

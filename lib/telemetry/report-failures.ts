@@ -2,8 +2,8 @@ import { errorMessage } from "../errors.ts";
 import type { Logger } from "../log/index.ts";
 
 /**
- * Returns a function that runs one send attempt. It logs a failure only once until sending works again, and ignores
- * aborted attempts.
+ * Returns a function that runs one attempt to send data to the destination `to`, and logs the outcome instead of
+ * throwing. It logs a failure only once until sending works again, and ignores aborted attempts.
  */
 export function createFailureReporter(kind: "metrics" | "traces", to: string, logger: Logger) {
 	let hasFailed = false;

@@ -10,7 +10,7 @@ import { encodeMessage } from "./protobuf.ts";
 const timeoutMs = 10_000;
 /** Responses are truncated at this size. */
 const responseBytesMax = 64 * 1024;
-/** A bogus `Retry-After` must not stop us from ever sending again. */
+/** The longest `Retry-After` delay that we honor, so that a bogus value cannot stop us from ever sending again. */
 const waitMsMax = 3_600_000;
 /** The statuses after which OTLP allows a retry. */
 const retryableStatuses: ReadonlySet<number> = new Set([429, 502, 503, 504]);
@@ -42,12 +42,14 @@ export function createOtlpSender(
 	const url = new URL(`${destination.url}/v1/${kind}`);
 	const isJson = destination.encoding === "json";
 	const headers = { ...destination.headers, "content-type": isJson ? "application/json" : "application/x-protobuf" };
-	// A receiver without TLS usually runs next to the program, where a proxy could not reach it.
+	// Use a proxy only for HTTPS. A receiver without TLS usually runs next to the program, where a proxy could not reach
+	// it.
 	const proxy = url.protocol === "https:" ? { variables } : {};
 	const request = { method: "POST", headers, timeoutMs, bytesMax: responseBytesMax, ...proxy };
 
 	let untilMs = Number.NEGATIVE_INFINITY;
 	let hasWarned = false;
+
 	return {
 		waitMs: () => Math.max(0, untilMs - clock.monotonicMs()),
 		async send(body, signal) {

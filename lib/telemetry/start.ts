@@ -4,9 +4,9 @@ import type { MetricFamily } from "../metrics/index.ts";
 import type { Destination, TelemetryVariables } from "./destinations.ts";
 
 /**
- * Sends the program's metrics to the destinations in `DISCO_TELEMETRY` and in its configuration, and exposes them to
- * disco-edge. Code that is not needed is not loaded. Returns a function that sends the metrics one last time and stops.
- * Fails with `TELEMETRY_INVALID`.
+ * Sends the program's metrics to the destinations in `DISCO_TELEMETRY` and in its configuration. Inside disco-edge, it
+ * also exposes them on a Unix socket. The modules for each are loaded only if they are needed. Returns a function that
+ * sends the metrics one last time and stops. Fails with `TELEMETRY_INVALID`.
  */
 export async function startTelemetry(
 	environment: TelemetryVariables,
@@ -15,7 +15,8 @@ export async function startTelemetry(
 		/** Destinations from the program's configuration (default: none). */
 		readonly configured?: readonly Destination[];
 		/**
-		 * Loads the function that returns the current metrics. For a metrics page, it also lists counters that are still 0.
+		 * Loads the function that returns the current metrics. `isForPage` is true if they are served on a metrics page
+		 * rather than pushed. The function must then also list counters that are still 0.
 		 */
 		readonly load: (isForPage: boolean) => Promise<() => readonly MetricFamily[]>;
 		readonly clock: Clock;
@@ -28,9 +29,10 @@ export async function startTelemetry(
 	let stopOffer = () => {};
 	if (prefix) {
 		const { metricsSocket, serveMetricsOnSocket } = await import("../metrics/socket.ts");
+		const isForPage = true;
 		stopOffer = await serveMetricsOnSocket(
 			metricsSocket(prefix, program.name),
-			await program.load(true),
+			await program.load(isForPage),
 			program.logger,
 		);
 	}
@@ -45,7 +47,9 @@ export async function startTelemetry(
 
 	const resource = createTelemetryResource(program.name, version);
 	const destinations = [...configured, ...destinationsIn(environment)];
-	const stopPush = pushMetrics({ ...program, destinations, resource, families: await program.load(false) });
+	const isForPage = false;
+	const stopPush = pushMetrics({ ...program, destinations, resource, families: await program.load(isForPage) });
+
 	return () => {
 		stopOffer();
 		return stopPush();

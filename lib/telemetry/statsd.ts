@@ -3,7 +3,10 @@ import type { StatsdDestination } from "./destinations.ts";
 
 /** Packets up to this size are not fragmented on any common network. */
 const packetBytesMax = 1_400;
-/** Maximum number of values per series in one push. If there are more, these are sent as a sample of them. */
+/**
+ * Maximum number of timer values per series in one push. If more were measured, only the latest ones are sent, with a
+ * sample rate.
+ */
 const valuesMax = 100;
 
 /**
@@ -15,7 +18,7 @@ export function createStatsdEncoder({ kind, tags, gaugeHost = "" }: Omit<StatsdD
 	const isDog = kind === "dogstatsd";
 	const sent = new Map<string, number>();
 
-	/** Returns how much a total has grown since the last call. */
+	/** Returns how much a total has grown since the last call, and remembers the new total. */
 	function growth(key: string, total: number): number {
 		const before = sent.get(key) ?? 0;
 		sent.set(key, total);
@@ -23,6 +26,8 @@ export function createStatsdEncoder({ kind, tags, gaugeHost = "" }: Omit<StatsdD
 	}
 
 	function formatSeries(family: MetricFamily, labels: Labels, value: number | Distribution): readonly string[] {
+		// As in Consul, the host name goes after the first part of a gauge's name, for example
+		// `consul.HOST.runtime.alloc_bytes`.
 		const includesHost = !isDog && gaugeHost !== "" && family.type === "gauge" && family.path !== undefined;
 		const path = family.path ?? family.name;
 		const plain = includesHost ? path.replace(".", `.${gaugeHost}.`) : path;
@@ -39,7 +44,8 @@ export function createStatsdEncoder({ kind, tags, gaugeHost = "" }: Omit<StatsdD
 			return added > 0 ? [`${name}:${formatNumber(added)}|c${suffix}`] : [];
 		}
 
-		// StatsD treats a signed number as a change to the gauge, so reset the gauge first.
+		// Plain StatsD treats a negative number as a change to the gauge rather than as its value, so reset the gauge to 0
+		// first.
 		const reset = value < 0 && !isDog ? [`${name}:0|g`] : [];
 		return [...reset, `${name}:${formatNumber(value)}|g${suffix}`];
 	}
@@ -50,6 +56,7 @@ export function createStatsdEncoder({ kind, tags, gaugeHost = "" }: Omit<StatsdD
 		);
 }
 
+/** Formats the `added` values that were measured since the last push as StatsD timers, in milliseconds. */
 function timerLines(
 	{ name, suffix, family }: { readonly name: string; readonly suffix: string; readonly family: MetricFamily },
 	{ recent }: Distribution,
@@ -68,6 +75,7 @@ function formatNumber(value: number): string {
 	return Number.isInteger(value) && Math.abs(value) < 1e21 ? String(value) : value.toFixed(6);
 }
 
+/** Joins lines into as few packets as possible, keeping their order. */
 function packLines(lines: readonly string[]): readonly string[] {
 	const full: string[] = [];
 	let packet = "";

@@ -47,8 +47,9 @@ export function utf16Order(bytes: Uint8Array): ByteOrder | undefined {
 }
 
 /**
- * Guesses the byte order of text without a byte-order mark. Most characters in a configuration file are ASCII, whose
- * high byte is zero, and no character has two zero bytes.
+ * Guesses the byte order of UTF-16 text without a byte-order mark, or returns undefined if the bytes do not look like
+ * UTF-16. Most characters in a configuration file are ASCII, whose high byte is zero. So more than half of the byte
+ * pairs must have a zero on one side, and none may have a zero on the other side.
  */
 function guessByteOrder(bytes: Uint8Array): ByteOrder | undefined {
 	const zeroOffset = bytes.indexOf(0) % 2;
@@ -64,6 +65,7 @@ function guessByteOrder(bytes: Uint8Array): ByteOrder | undefined {
 
 function fromUtf16(bytes: Uint8Array, order: ByteOrder, name: string): string {
 	const encoding = order === "little" ? "utf-16le" : "utf-16be";
+	// The little-endian byte-order mark of UTF-32 is that of UTF-16, followed by two zero bytes.
 	const isUtf32 = order === "little" && bytes.length >= 4 && bytes[2] === 0 && bytes[3] === 0;
 	try {
 		if (!isUtf32) return new TextDecoder(encoding, { fatal: true, ignoreBOM: true }).decode(bytes);
@@ -83,8 +85,8 @@ function notUtf8(bytes: Uint8Array, name: string): DiscoError {
 }
 
 /**
- * Returns the position of the first byte that is not valid UTF-8. A binary search works, because every prefix before
- * that position is a valid start of a stream.
+ * Returns the position of the first byte that is not valid UTF-8. It uses a binary search for the longest prefix that a
+ * streaming decoder accepts.
  */
 function firstInvalid(bytes: Uint8Array): number {
 	let [valid, invalid] = [0, bytes.length];
@@ -99,6 +101,7 @@ function firstInvalid(bytes: Uint8Array): number {
 /** Returns the start of the character that is cut off at `end`, or `end` itself if the last character is complete. */
 function unfinishedStart(bytes: Uint8Array, end: number): number {
 	let start = end - 1;
+	// Go back over continuation bytes (`10xxxxxx`) to the character's first byte, which determines its length.
 	while (start > end - 4 && (bytes[start] ?? 0) >> 6 === 0b10) start--;
 	const first = bytes[start] ?? 0;
 	const length = first >= 0xf0 ? 4 : first >= 0xe0 ? 3 : first >= 0xc0 ? 2 : 1;

@@ -1,5 +1,5 @@
 /**
- * Trims the characters that `removed` matches from both ends of a string. A regular expression ending in `+$` would do
+ * Trims the characters that `pattern` matches from both ends of a string. A regular expression ending in `+$` would do
  * the same, but it backtracks at every character of a long run inside the string, which takes seconds for 100,000
  * spaces.
  */

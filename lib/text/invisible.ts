@@ -21,7 +21,7 @@ export function quoteText(text: string): string {
 	return `"${inside.replace(invisible, escapeCharacter)}"`;
 }
 
-/** Longer names and values are truncated in messages. */
+/** `quoteShort` truncates values to this many characters. */
 const shownLengthMax = 512;
 
 /**

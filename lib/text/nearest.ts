@@ -4,11 +4,12 @@
  */
 export function nearest(word: string, known: Iterable<string>): string | undefined {
 	let best: string | undefined;
-	// For a word of one or two letters, at least one letter must match.
+	// A candidate must be closer than this. The limit of `word.length` keeps a word of one or two letters from matching
+	// an entry with which it has no letter in common.
 	let bestDistance = Math.min(3, word.length);
 
 	for (const each of known) {
-		// The distance is at least the difference in length, so very long words need no comparison.
+		// The distance is at least the difference in length, so skip entries whose length is too different.
 		if (Math.abs(word.length - each.length) >= bestDistance) continue;
 		const distance = editDistance(word, each);
 		if (distance < bestDistance) {

@@ -1,7 +1,12 @@
 import { RE2JS } from "re2js";
 import { withTimeLimit } from "../async/time-limit.ts";
 
-/** Maximum combined size of the regular expressions in one request. */
+/**
+ * Compiling a regular expression blocks the event loop, so this module estimates the cost first. The cost is called its
+ * size, and is measured in characters: the length of the expression, plus extra for repetitions and classes.
+ *
+ * This is the maximum combined size of the regular expressions in one request.
+ */
 const sizeMax = 24_576;
 
 /** The size that is still available for additional regular expressions in a request. */
@@ -25,7 +30,7 @@ export function compileRe2(pattern: string, budget = newRe2Budget()): RE2JS {
 	return RE2JS.compile(pattern);
 }
 
-/** Matching needs no time limit up to this number of comparisons, which take at most 40 ms. */
+/** A match needs no time limit if it makes at most this many comparisons, because those take at most 40 ms. */
 export const quickWorkMax = 400_000;
 
 /** Returns the worst-case number of comparisons for a match: every character against every instruction. */
@@ -34,8 +39,8 @@ export function matchingWork(pattern: RE2JS, text: string): number {
 }
 
 /**
- * Returns the first match and its groups, or undefined if there is no match. Fails with `WORK_TOO_LONG`, after which
- * the pattern must not be used again.
+ * Returns the first match and its groups, or undefined if there is no match. Fails with `WORK_TOO_LONG` if matching
+ * exceeds the time limit, after which the pattern must not be used again.
  */
 export function groupsOfMatch(pattern: RE2JS, text: string): string[] | undefined {
 	const find = () => {
@@ -43,28 +48,34 @@ export function groupsOfMatch(pattern: RE2JS, text: string): string[] | undefine
 		if (!matcher.find()) return undefined;
 		return Array.from({ length: matcher.groupCount() + 1 }, (_, group) => matcher.group(group) ?? "");
 	};
-	// Each comparison can copy the positions of all groups.
-	return matchingWork(pattern, text) * (pattern.groupCount() + 1) <= quickWorkMax ? find() : withTimeLimit(find);
+
+	// Each comparison can copy the positions of all groups, so the work grows with their number.
+	const work = matchingWork(pattern, text) * (pattern.groupCount() + 1);
+	return work <= quickWorkMax ? find() : withTimeLimit(find);
 }
 
 /** Matches quoted text, an escape, a class in brackets, a repetition with its counts, or a single character. */
 const token =
 	/\\Q[\s\S]*?(?:\\E|$)|\\[pPx]\{[^{}]*\}|\\[\s\S]|\[\^?\]?(?:\[:\^?\w+:\]|\\[\s\S]|[^\]\\])*\]?|\{(\d+)(?:,(\d*))?\}|[\s\S]/g;
-/** RE2 rejects larger counts with its own error. */
+/**
+ * The largest repetition count that RE2 accepts. Larger counts add nothing to the size, so that RE2 can reject them
+ * with its more specific error.
+ */
 const countMax = 1000;
 
 /**
- * Compiling a repetition or a group takes as long as compiling this many extra characters. Alternatives are not
- * counted, because real-world lists have hundreds of them.
+ * Compiling a repetition or a group takes as long as compiling this many extra characters. Alternatives (`|`) get no
+ * such extra size, because legitimate expressions list hundreds of them.
  */
 const operatorSize = 6;
 const operator = /^[*+?({]/;
 
-/** Returns the number of steps that repetitions such as `(ab){3}` add to an expression. */
+/** Returns the size that operators and counted repetitions such as `(ab){3}` add to an expression. */
 function repeatedSize(pattern: string): number {
 	/** The size of the expression before each open group. */
 	const starts: number[] = [];
 	let size = 0;
+	// The size of the last character, class or group, which a following repetition multiplies.
 	let lastItemSize = 0;
 	let added = 0;
 
@@ -94,16 +105,19 @@ function repeatedSize(pattern: string): number {
  */
 const unicodeClassSize = 16;
 /**
- * If case is ignored, RE2 visits every letter in a range. This many letters take as long as one character of an
- * expression.
+ * If case is ignored, RE2 visits every letter in a range such as `[α-ω]` while compiling. Visiting this many letters
+ * takes as long as compiling one character of an expression.
  */
 const lettersPerCharacter = 64;
 const lastLetterWithCase = 0x1e943;
 
+/** Returns the size that Unicode classes and case-insensitive ranges add to an expression. */
 function classesSize(pattern: string): number {
 	const unicodeSize = unicodeClassSize * [...pattern.matchAll(/\\[pP]/g)].length;
-	if (!/\(\?[msU]*i/.test(pattern)) return unicodeSize;
+	const ignoresCase = /\(\?[msU]*i/.test(pattern);
+	if (!ignoresCase) return unicodeSize;
 
+	// Find each range with a non-ASCII end, and assume the worst case, in which it starts at code point 0.
 	let size = 4 * unicodeSize;
 	for (const [, hex, letter = ""] of pattern.matchAll(/-(?:\\x\{([0-9a-fA-F]+)\}|(\P{ASCII}))/gu)) {
 		const end = hex === undefined ? (letter.codePointAt(0) ?? 0) : Number.parseInt(hex, 16);

@@ -98,17 +98,19 @@ export function createTlsAcceptor(
 
 function toAcceptedTls(socket: TLSSocket): AcceptedTls {
 	const peerCertificate = socket.getPeerX509Certificate();
+	// The connection was accepted as half-open, which was only turned off for the handshake.
 	socket.allowHalfOpen = true;
 	const isTrusted = peerCertificate !== undefined && socket.authorized;
 
+	const explainDistrust = () =>
+		peerCertificate === undefined
+			? "it did not present a certificate"
+			: explainCertificateError(verifyErrorCode(socket), peerCertificate);
+
 	return {
-		connection: wrapSocket(socket, true),
+		connection: wrapSocket(socket, socket.allowHalfOpen),
 		certificate: isTrusted ? peerCertificate : undefined,
-		fault: isTrusted
-			? ""
-			: peerCertificate === undefined
-				? "it did not present a certificate"
-				: explainCertificateError(verifyErrorCode(socket), peerCertificate),
+		fault: isTrusted ? "" : explainDistrust(),
 		protocol: socket.alpnProtocol || undefined,
 		exportKey: (sizeBytes, label) => socket.exportKeyingMaterial(sizeBytes, label, Buffer.alloc(0)),
 	};

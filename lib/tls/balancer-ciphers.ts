@@ -7,8 +7,8 @@ export const knownCiphers: readonly string[] = Object.values(tlsSuites);
 export const allCiphers = "ecdhe";
 
 /**
- * Returns the ciphers for a name, or undefined if it is unknown. Only known names may end up in the balancer's
- * configuration file.
+ * Returns the ciphers that a name in `-tls-ciphers` stands for, or undefined if it is unknown. Unknown names are
+ * rejected because the result is written to the balancer's configuration file.
  */
 export function ciphersNamed(name: string): readonly string[] | undefined {
 	if (name.toLowerCase() === allCiphers) return knownCiphers;

@@ -8,8 +8,9 @@ import { systemCaCerts } from "./system-ca-certs.ts";
 /** The TLS settings of a client, as the user specified them. */
 export interface ClientFiles {
 	readonly caFile?: string | undefined;
-	/** The certificates (PEM) themselves, instead of `caFile`. */
+	/** The CA certificates as PEM text, as an alternative to `caFile`. */
 	readonly caText?: string | undefined;
+	/** A directory of CA certificates. */
 	readonly caFolder?: string | undefined;
 	/** CAs to trust in addition to the system's. They are ignored if other CAs are configured. */
 	readonly moreAuthorities?: readonly string[] | undefined;

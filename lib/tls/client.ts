@@ -15,8 +15,8 @@ export interface ClientPems {
 export interface ClientTlsOptions {
 	readonly secureContext: SecureContext;
 	/**
-	 * Node's connection pools compare these fields rather than the context. They keep clients with different certificates
-	 * from sharing a connection.
+	 * `ca` and `cert` repeat what is in the context, because Node's connection pools compare these fields rather than the
+	 * context. Without them, clients with different certificates could share a connection.
 	 */
 	readonly ca?: string[];
 	readonly cert?: string;

@@ -12,8 +12,8 @@ export interface ConnectTlsOptions {
 	readonly timeoutMs: number;
 	readonly halfOpen: boolean;
 	/**
-	 * See `wrapSocket`. With TLS 1.3, the handshake succeeds on our side even if the server rejects our certificate. The
-	 * server then closes the connection.
+	 * Returns the error to report if the server closes the connection without sending any data. With TLS 1.3, that is how
+	 * a rejected client certificate shows up, because the handshake has already succeeded on our side.
 	 */
 	readonly onSilentEnd: () => DiscoError;
 }
@@ -28,6 +28,7 @@ export async function connectTls(connection: Connection, options: ConnectTlsOpti
 	assert(rawSocket !== undefined, "a connection of nodeNetwork");
 	const { host, port } = connection.remote;
 
+	// The result of the name check is saved, because Node does not throw it if `rejectUnauthorized` is false.
 	let nameError: Error | undefined;
 	const socket = connect({
 		socket: rawSocket,

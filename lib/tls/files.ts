@@ -7,7 +7,10 @@ import { findKeyProblem } from "./key-problem.ts";
 import { certificatesBelow, certificatesIn, readPemText } from "./pem.ts";
 import { trustAnchors } from "./trust-anchors.ts";
 
-/** The settings and PEM contents for an interface. `ca` is absent if no CA is configured. */
+/**
+ * The TLS settings and PEM contents for one of the agent's interfaces (HTTPS, RPC or gRPC). `ca` is absent if no CA is
+ * configured.
+ */
 export interface TlsFiles extends SecureContextOptions {
 	readonly ca?: string[];
 	readonly cert?: string;
@@ -48,7 +51,7 @@ export function readTlsFiles(tls: InterfaceTls): TlsFiles {
 	};
 	if (texts !== undefined) return { ...settings, ca: [...texts.ca, ...ca], cert: texts.cert, key: texts.key };
 
-	// Otherwise the system's CAs would be trusted instead.
+	// Reject an empty CA directory, because without any CA, the system's CAs would be trusted instead.
 	if (ca.length === 0 && tls.caFolder !== "")
 		throw invalid(`ca_path ${tls.caFolder} has no certificate; put the CA's PEM file there, or set ca_file`);
 
@@ -69,7 +72,8 @@ export function readTlsFiles(tls: InterfaceTls): TlsFiles {
 		...(cert === undefined || key === undefined ? {} : { cert, key }),
 	};
 	try {
-		// Without `ca`, Node would parse its built-in CA list, which takes a tenth of an agent's startup time.
+		// Check that OpenSSL accepts the files. The empty `ca` keeps Node from parsing its built-in CA list, which takes a
+		// tenth of an agent's startup time.
 		createSecureContext({ ca: [], ...files });
 	} catch (error) {
 		throw invalid(
@@ -90,11 +94,15 @@ export function openKeyWarnings(interfaces: readonly InterfaceTls[]): readonly s
 	});
 }
 
-/** Returns the cipher list. OpenSSL 3 negotiates TLS 1.0 and 1.1 only at security level 0. */
+/**
+ * Returns the cipher list in OpenSSL's format, or undefined to use Node's default. If TLS 1.0 or 1.1 is allowed, it
+ * lowers the security level to 0, because OpenSSL 3 negotiates those versions only at that level.
+ */
 function buildCipherList({ suites, versionMin }: InterfaceTls): string | undefined {
 	const isOld = versionMin === "TLSv1" || versionMin === "TLSv1.1";
 	if (suites.length === 0) return isOld ? "DEFAULT:@SECLEVEL=0" : undefined;
-	// As in Consul, the TLS 1.3 suites cannot be configured.
+
+	// Always include the TLS 1.3 suites because, as in Consul, those cannot be configured.
 	const all = ["TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256", "TLS_AES_128_GCM_SHA256", ...suites];
 	return [...all, ...(isOld ? ["@SECLEVEL=0"] : [])].join(":");
 }
@@ -120,6 +128,7 @@ function readOrThrow<T>(path: string, read: () => T): T {
 	try {
 		return read();
 	} catch (error) {
+		// Keep only the start of Node's message, because the rest repeats the path.
 		throw invalid(`failed to read ${path}: ${errorMessage(error).split(", ")[0]}; specify a readable PEM file`, error);
 	}
 }

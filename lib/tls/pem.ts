@@ -84,7 +84,7 @@ function decodePem(bytes: Buffer): string {
 
 function isDerCertificate(bytes: Buffer): boolean {
 	try {
-		// Every DER certificate begins with this tag.
+		// Every DER certificate begins with 0x30, the tag of a SEQUENCE.
 		return bytes[0] === 0x30 && new X509Certificate(bytes).raw.length > 0;
 	} catch {
 		// The file contains something else in DER, such as a key or a PKCS#12 store.

@@ -64,6 +64,7 @@ function explainValidityError(code: string, { subject, validFrom, validTo }: X50
 	if (code === "CERT_NOT_YET_VALID" && Date.parse(validFrom) > now.getTime())
 		return `it is not valid yet: ${name} is valid from ${formatToMinute(validFrom)}, ${clock}; check the clocks on both machines`;
 	if (code !== "CERT_HAS_EXPIRED") return undefined;
+	// The peer's own certificate is still valid, so the expired one must be further up its chain.
 	if (Date.parse(validTo) > now.getTime()) return `the CA of ${name} has expired; create a new CA`;
 	return `it has expired: ${name} was valid until ${formatToMinute(validTo)}, ${clock}; create a new one with disco tls cert create, unless the agent renews it automatically`;
 }

@@ -7,6 +7,7 @@ import { certificateBlocks, filesBelow, readPemText } from "./pem.ts";
 export interface SystemStore {
 	/** Bundle files that contain all CAs. Only the first one that exists is read. */
 	readonly bundles: readonly string[];
+	/** Directories that contain one file per CA. */
 	readonly folders: readonly string[];
 }
 
@@ -33,8 +34,8 @@ export function systemCaCerts(): readonly string[] {
 
 /**
  * Reads the system's CAs as Go does: `SSL_CERT_FILE` replaces the bundle, and `SSL_CERT_DIR` replaces the directories.
- * `NODE_EXTRA_CA_CERTS` adds more. Slim images have no bundle, so Node's built-in list is used there, unless both
- * variables are set.
+ * `NODE_EXTRA_CA_CERTS` adds more. Unless both `SSL_CERT_FILE` and `SSL_CERT_DIR` are set, it also adds the certificate
+ * store of macOS or Windows and, on systems without a bundle such as slim images, Node's built-in list.
  */
 export function readSystemCaCerts(env: NodeJS.ProcessEnv, store: SystemStore): readonly string[] {
 	const { SSL_CERT_FILE: file, SSL_CERT_DIR: dirs, NODE_EXTRA_CA_CERTS: extra } = env;
@@ -43,7 +44,8 @@ export function readSystemCaCerts(env: NodeJS.ProcessEnv, store: SystemStore): r
 	const paths = new Set([file || bundle, ...inDirs, extra]);
 	const texts = [...paths].flatMap((path) => (path ? ifReadable(() => [readPemText(path)]) : []));
 
-	const builtIn = file && dirs ? [] : [...(bundle === undefined ? tls.rootCertificates : []), ...keychain()];
+	const hasBothOverrides = Boolean(file && dirs);
+	const builtIn = hasBothOverrides ? [] : [...(bundle === undefined ? tls.rootCertificates : []), ...keychain()];
 	const blocks = [...texts, ...builtIn].flatMap(certificateBlocks);
 	// Remove duplicates, because most CAs are both in the bundle and in a directory.
 	return [...new Map(blocks.map((block) => [block.replace(/\s/g, ""), block])).values()];

@@ -3,14 +3,16 @@ import { objectIdentifier, sequence } from "../x509/der.ts";
 import { isSelfIssued } from "../x509/issuer.ts";
 import { certificateBlocks } from "./pem.ts";
 
+/** The object identifier of `anyExtendedKeyUsage`. */
 const anyUsage = "2.5.29.37.0";
 
 /**
- * Prepares CAs (PEM) for Node's `ca` option so that a chain may end at any of them, as in Go.
+ * Prepares CAs (PEM) for Node's `ca` option so that a certificate chain may end at any of them, even at an intermediate
+ * CA, as in Go.
  *
- * OpenSSL ends a chain at an intermediate CA only if its certificate is followed by the usages for which it is trusted.
- * This is the format of `openssl x509 -addtrust`. Node's `allowPartialTrustChain` option would not work, because Node's
- * servers ignore it.
+ * OpenSSL ends a chain at an intermediate CA only if that CA's certificate is followed by the usages for which it is
+ * trusted, so this function appends them. The result is the format of `openssl x509 -addtrust`. Node's
+ * `allowPartialTrustChain` option would not work, because Node's servers ignore it.
  */
 export function trustAnchors(caCerts: readonly string[]): string[] {
 	return caCerts.flatMap(certificateBlocks).flatMap((block) => {
@@ -18,8 +20,8 @@ export function trustAnchors(caCerts: readonly string[]): string[] {
 		try {
 			return [isSelfIssued(der) ? block : toTrustedPem(new X509Certificate(der))];
 		} catch {
-			// A damaged certificate in the system's store must not hide the others. Configured files were checked when they
-			// were read.
+			// Skip a damaged certificate, so that one in the system's store does not make the others unusable. Configured
+			// files cannot get here, because they were checked when they were read.
 			return [];
 		}
 	});

@@ -7,8 +7,8 @@ const changesMax = 100;
 type Mutable<Value> = { -readonly [Key in keyof Value]: Value[Key] };
 
 /**
- * Records the timing of the most recent service changes that a tool handled. Time arguments come from
- * `clock.monotonicMs()`.
+ * Records the timing of the most recent service changes that a tool, such as disco-template or disco-registrator, has
+ * handled. Time arguments come from `clock.monotonicMs()`.
  */
 export class ChangeLog {
 	readonly #clock: Clock;

@@ -4,8 +4,8 @@ import type { Logger } from "../log/index.ts";
 const pathsMax = 1_000;
 
 /**
- * Returns a callback for the client's `onAllHidden` option. It logs once per path that the response is empty because of
- * the token. Otherwise a program that works with an empty list would give no hint of the problem.
+ * Returns a callback for the client's `onAllHidden` option, which is called when ACLs have filtered all entries out of
+ * a response. The callback logs a warning once per path. Without it, a program would silently work with an empty list.
  */
 export function hiddenEntriesLog(
 	log: Pick<Logger, "warn">,

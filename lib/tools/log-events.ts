@@ -1,5 +1,5 @@
-// The lines in the log of disco-template that `disco dev` reacts to. Both programs take their text from here, so that
-// rewording a line cannot break the reader.
+// The lines in the log of disco-template that `disco dev` reacts to. Both programs take the text from here, so that
+// rewording a line cannot break `disco dev`.
 
 /** The start of each event's log message. */
 export const logEvents = {

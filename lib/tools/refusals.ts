@@ -5,7 +5,10 @@ import { errorCode } from "../errors.ts";
  * and several reads may be denied for the same reason.
  */
 export interface Refusals {
-	/** Returns false if the error is a denial whose reason has already been reported. */
+	/**
+	 * Records that the read with this ID has failed. Returns false if the error is a denial whose reason has already been
+	 * logged, and true for any other error.
+	 */
 	isNews(id: string, error: Error): boolean;
 	/** Records that a read has succeeded, so that a later denial is reported again. */
 	answered(id: string): void;
@@ -25,6 +28,7 @@ export function createRefusals(): Refusals {
 			if (reason === undefined) return true;
 
 			const known = refused.get(reason);
+			// The read is now denied for a new reason, so remove it from its previous one.
 			if (known === undefined) answered(id);
 			refused.set(reason, (known ?? new Set()).add(id));
 			return known === undefined;
@@ -33,8 +37,8 @@ export function createRefusals(): Refusals {
 }
 
 /**
- * Returns the agent's message from a 403 response, or the reason why an empty response was rejected. Returns undefined
- * for other errors.
+ * Returns the agent's message from a 403 response, or the message of a `READ_DENIED` error, which means that ACLs
+ * filtered all entries out of a response. Returns undefined for other errors.
  */
 function denialReason(error: Error): string | undefined {
 	if (errorCode(error) === "READ_DENIED") return error.message;

@@ -4,6 +4,7 @@ import { errorMessage } from "../errors.ts";
 import type { Logger } from "../log/index.ts";
 import { contentTypes, formatMetrics, type MetricFamily, parseMetricsFormat } from "../metrics/index.ts";
 
+/** An HTTP response. `type` is its content type. */
 export interface Page {
 	readonly status: number;
 	readonly type: string;

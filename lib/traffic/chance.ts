@@ -1,12 +1,13 @@
-/** A number of requests, and how many of them had some symptom. */
+/** A sample of requests: `total` is their number, and `hits` the number that had a symptom, such as an error. */
 export interface Share {
 	readonly hits: number;
 	readonly total: number;
 }
 
 /**
- * Returns the probability that exactly this many of all hits fall into the first group by chance alone. This is the
- * first term of Fisher's exact test, and is close to the full result if the groups differ a lot.
+ * Returns a p-value for the difference between two groups of requests: the probability that exactly this many of all
+ * hits would fall into the first group if both groups behaved the same. A small value means that the difference is
+ * real. This is only the first term of Fisher's exact test, but is close to the full result if the groups differ a lot.
  */
 export function chanceOfSplit(own: Share, others: Share): number {
 	const thisSplit = logChoose(own.total, own.hits) + logChoose(others.total, others.hits);
@@ -14,11 +15,12 @@ export function chanceOfSplit(own: Share, others: Share): number {
 	return Math.exp(thisSplit - allSplits);
 }
 
+/** Returns the logarithm of the binomial coefficient "n choose k". */
 function logChoose(n: number, k: number): number {
 	return logFactorial(n) - logFactorial(k) - logFactorial(n - k);
 }
 
-/** Uses Stirling's series, so that the running time does not depend on the number of requests. */
+/** Approximates ln(n!) with Stirling's series, so that the running time does not depend on the number of requests. */
 function logFactorial(n: number): number {
 	return n <= 1 ? 0 : n * Math.log(n) - n + Math.log(2 * Math.PI * n) / 2 + 1 / (12 * n);
 }

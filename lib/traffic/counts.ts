@@ -59,7 +59,7 @@ export function unansweredRequests(counts: TrafficCounts): number {
 	return Math.max(0, counts.Requests - finishedRequests(counts));
 }
 
-/** Returns the share of finished requests that got a 2xx or 3xx response, or undefined if none have finished. */
+/** Returns the fraction of finished requests that got a 2xx or 3xx response, or undefined if none have finished. */
 export function servedShare(counts: TrafficCounts): number | undefined {
 	const finished = finishedRequests(counts);
 	return finished === 0
@@ -67,7 +67,7 @@ export function servedShare(counts: TrafficCounts): number | undefined {
 		: Math.max(0, counts.Responses - counts.ClientErrors - counts.ServerErrors) / finished;
 }
 
-/** Returns 0 if there were no responses. */
+/** Returns the mean time until the response headers arrived, or 0 if there were no responses. */
 export function meanResponseMs({ ResponseMs, Responses }: TrafficCounts): number {
 	return Responses === 0 ? 0 : ResponseMs / Responses;
 }

@@ -10,11 +10,21 @@ import {
 	unansweredRequests,
 } from "./counts.ts";
 
+/**
+ * Detects outliers among the instances of a route by comparing each instance's traffic with that of its siblings, which
+ * are the other instances. There are three symptoms: errors, unanswered requests and slow responses. An instance is bad
+ * only if it shows a symptom in enough requests, at a much higher rate than its siblings, and the difference is
+ * statistically significant.
+ *
+ * A `BadJudgement` describes such an instance.
+ */
 export interface BadJudgement {
 	readonly state: "bad";
 	/**
-	 * `unanswered` is a snapshot, which may have been taken in the middle of a burst. Callers act on it only if it
-	 * persists.
+	 * - `errors`: too many requests failed.
+	 * - `unanswered`: too many requests have no response yet. This is a snapshot, which may have been taken in the middle
+	 *   of a burst, so callers act on it only if it persists.
+	 * - `slow`: the mean response time is too high.
 	 */
 	readonly reason: "errors" | "unanswered" | "slow";
 	/** A phrase to follow the instance's name, such as "failed 5 of 5 requests". */
@@ -23,47 +33,70 @@ export interface BadJudgement {
 	readonly siblingsText: string;
 }
 
-/** `good` means no worse than the siblings. `unknown` means that there was too little traffic to tell. */
+/**
+ * `good` means that the instance is no worse than its siblings. `unknown` means that there is too little evidence to
+ * decide.
+ */
 export type Judgement = { readonly state: "good" | "unknown" } | BadJudgement;
 
 interface Options {
-	/** Set if the siblings had failures before this period. An instance then needs more failures to count as bad. */
+	/** Set if the siblings had failures before this period. An instance then needs stronger evidence to count as bad. */
 	readonly expectsFailures?: boolean;
 }
 
-const requestsMin = 5;
-const failuresMin = 5;
-const delaysMin = 8;
-/** An instance is bad if its rate of a symptom exceeds this multiple of its siblings' rate, plus a margin. */
-const factor = 4;
-const margins = { errors: 0.1, unanswered: 0.4, slow: 0.2, slowMs: 250, served: 0.05 };
+/** An instance needs this many finished requests to count as good. */
+const finishedRequestsMin = 5;
+/** An instance needs this many failed requests to count as bad because of errors. */
+const failedRequestsMin = 5;
+/** An instance needs this many unanswered or slow requests to count as bad because of delays. */
+const delayedRequestsMin = 8;
+
+/** An instance is bad only if its rate of a symptom exceeds this multiple of its siblings' rate, plus a margin. */
+const outlierFactor = 4;
 /**
- * The maximum probability that a difference is due to chance. A route that always has some failures is judged all day
- * long, so it needs the lowest limit.
+ * The margins for that comparison. `slowMs` applies to mean response times, and the others are fractions of requests.
  */
-const chances = { firstFailures: 2.5e-4, delays: 1e-6, usualFailures: 1e-9 };
+const margins = { errors: 0.1, unanswered: 0.4, slow: 0.2, slowMs: 250 };
+/** Delays are compared only if the siblings' success rate is at most this much below that of the instance. */
+const successRateTolerance = 0.05;
+
+/** A difference between an instance and its siblings is significant if its p-value is at most this. */
+const pValuesMax = {
+	/** Applies to errors on a route whose other instances have none. */
+	unexpectedFailures: 2.5e-4,
+	/** Applies to unanswered and slow requests. */
+	delays: 1e-6,
+	/**
+	 * Applies to errors on a route that always has some. Such a route is tested continuously, so it needs the strictest
+	 * threshold to avoid false positives.
+	 */
+	expectedFailures: 1e-9,
+};
 
 /**
  * Judges each instance of a route by comparing it with the others, so that a page that fails everywhere does not count
  * against any instance. All counts must cover the same period. An instance without counts is `unknown`.
  */
 export function judge(instances: readonly (TrafficCounts | undefined)[], options: Options = {}): readonly Judgement[] {
-	const known = instances.filter(isValid);
-	const byHealth = known.filter(hasTraffic).sort((a, b) => troubleScore(a) - troubleScore(b));
-	// Several bad instances would mask each other, so in a larger group each instance is compared with the healthier
-	// half.
-	const betterHalf = sum(byHealth.slice(0, Math.ceil(byHealth.length / 2)));
+	const validCounts = instances.filter(isValid);
+	const healthiestFirst = validCounts.filter(hasTraffic).sort((a, b) => troubleScore(a) - troubleScore(b));
+	const healthierHalf = sum(healthiestFirst.slice(0, Math.ceil(healthiestFirst.length / 2)));
+	const isLargeGroup = healthiestFirst.length > 3;
 
 	return instances.map((own) => {
 		if (!isValid(own)) return { state: "unknown" };
 
-		const isLarge = byHealth.length > 3;
-		const siblings = isLarge ? betterHalf : sum(byHealth.filter((_, at) => at !== byHealth.indexOf(own)));
-		const judgement = judgeAgainst(own, siblings, isLarge ? { expectsFailures: true } : options);
+		// Several bad instances would mask each other, so in a large group each instance is compared with the healthier
+		// half. Choosing the best instances exaggerates random differences, so the strictest threshold applies there.
+		const siblings = isLargeGroup
+			? healthierHalf
+			: sum(healthiestFirst.filter((_, at) => at !== healthiestFirst.indexOf(own)));
+		const judgement = judgeAgainst(own, siblings, isLargeGroup ? { expectsFailures: true } : options);
 
-		// An instance that fails some requests is still better than siblings that return 404 for most of them.
-		const failsSome = judgement.state === "bad" && judgement.reason === "errors";
-		return failsSome && !servesAsMany(siblings, own, 0) ? { state: "unknown" } : judgement;
+		// 4xx responses do not count as errors, but an instance that fails some requests is still better than siblings that
+		// return 404 for most of them. So errors count against it only if the siblings succeed at least as often.
+		const isBadForErrors = judgement.state === "bad" && judgement.reason === "errors";
+		return isBadForErrors && !siblingsSucceedAsOften(siblings, own, 0) ? { state: "unknown" } : judgement;
 	});
 }
 
@@ -77,79 +110,94 @@ export function judgeAgainst(own: TrafficCounts, siblings: TrafficCounts, option
 	const bad = judgeErrors(own, siblings, options) ?? judgeDelays(own, siblings);
 	if (bad !== undefined) return bad;
 
-	const isSuspect = exceeds(failures(own), failures(siblings), margins.errors);
-	return { state: finishedRequests(own) < requestsMin || isSuspect ? "unknown" : "good" };
+	// A high error rate that is not significant yet does not make the instance bad, but it is not good either.
+	const hasHighErrorRate = exceeds(failures(own), failures(siblings), margins.errors);
+	const hasTooFewRequests = finishedRequests(own) < finishedRequestsMin;
+	return { state: hasTooFewRequests || hasHighErrorRate ? "unknown" : "good" };
 }
 
 /** Returns false if an instance cannot be `bad`, whatever its siblings do. This is much faster than judging it. */
 export function hasSymptoms(counts: TrafficCounts): boolean {
 	return (
-		failedRequests(counts) >= failuresMin ||
-		unansweredRequests(counts) >= delaysMin ||
+		failedRequests(counts) >= failedRequestsMin ||
+		unansweredRequests(counts) >= delayedRequestsMin ||
 		meanResponseMs(counts) > margins.slowMs
 	);
 }
 
 function judgeErrors(own: TrafficCounts, siblings: TrafficCounts, options: Options): BadJudgement | undefined {
-	const [mine, theirs] = [failures(own), failures(siblings)];
-	if (mine.hits < failuresMin || !exceeds(mine, theirs, margins.errors)) return undefined;
+	const ownFailures = failures(own);
+	const siblingFailures = failures(siblings);
+	if (ownFailures.hits < failedRequestsMin || !exceeds(ownFailures, siblingFailures, margins.errors)) return undefined;
 
-	const chanceMax = options.expectsFailures || theirs.hits > 0 ? chances.usualFailures : chances.firstFailures;
-	if (chanceOfSplit(mine, theirs) > chanceMax) return undefined;
+	const areFailuresExpected = options.expectsFailures || siblingFailures.hits > 0;
+	const pValueMax = areFailuresExpected ? pValuesMax.expectedFailures : pValuesMax.unexpectedFailures;
+	if (chanceOfSplit(ownFailures, siblingFailures) > pValueMax) return undefined;
 
-	return { state: "bad", reason: "errors", text: `failed ${describe(mine)} requests`, siblingsText: describe(theirs) };
-}
-
-/** Error responses are fast, so response times are compared only with siblings that have a similar success rate. */
-function judgeDelays(own: TrafficCounts, siblings: TrafficCounts): BadJudgement | undefined {
-	if (!servesAsMany(siblings, own, margins.served)) return undefined;
-	return judgeUnanswered(own, siblings) ?? judgeTime(own, siblings);
+	const text = `failed ${describe(ownFailures)} requests`;
+	return { state: "bad", reason: "errors", text, siblingsText: describe(siblingFailures) };
 }
 
 /**
- * Returns whether the siblings' success rate is at least that of the instance. An instance with no responses yet may be
- * about to succeed, so its siblings must succeed for most of their requests.
+ * Checks for unanswered and slow requests. Error responses are fast, so siblings that fail more often would make a
+ * healthy instance look slow. Nothing is compared in that case.
  */
-function servesAsMany(siblings: TrafficCounts, own: TrafficCounts, margin: number): boolean {
-	return (servedShare(siblings) ?? 0) + margin >= (servedShare(own) ?? 0.5);
+function judgeDelays(own: TrafficCounts, siblings: TrafficCounts): BadJudgement | undefined {
+	if (!siblingsSucceedAsOften(siblings, own, successRateTolerance)) return undefined;
+	return judgeUnanswered(own, siblings) ?? judgeTime(own, siblings);
+}
+
+/** Returns whether the siblings' success rate, plus `tolerance`, is at least that of the instance. */
+function siblingsSucceedAsOften(siblings: TrafficCounts, own: TrafficCounts, tolerance: number): boolean {
+	const siblingRate = servedShare(siblings) ?? 0;
+	// An instance without finished requests may be about to succeed, so assume that half of its requests will.
+	const ownRate = servedShare(own) ?? 0.5;
+	return siblingRate + tolerance >= ownRate;
 }
 
 function judgeUnanswered(own: TrafficCounts, siblings: TrafficCounts): BadJudgement | undefined {
-	const mine = { hits: unansweredRequests(own), total: own.Requests };
-	// Long polls from before this period count in the siblings' total, because they show that waiting is normal on this
-	// route.
-	const waiting = Math.max(unansweredRequests(siblings), siblings.Waiting);
-	const theirs = { hits: Math.min(waiting, siblings.Requests), total: siblings.Requests };
-	if (!isDelayed(mine, theirs, margins.unanswered)) return undefined;
+	const ownUnanswered = { hits: unansweredRequests(own), total: own.Requests };
 
-	const text = `left ${describe(mine)} requests unanswered`;
-	return { state: "bad", reason: "unanswered", text, siblingsText: describe(theirs) };
+	// `Waiting` also includes long polls that began before this period. Count those as unanswered requests of the
+	// siblings, because they show that waiting is normal on this route. They are not in `Requests`, so cap the count at
+	// that total.
+	const waiting = Math.max(unansweredRequests(siblings), siblings.Waiting);
+	const siblingUnanswered = { hits: Math.min(waiting, siblings.Requests), total: siblings.Requests };
+	if (!isDelayed(ownUnanswered, siblingUnanswered, margins.unanswered)) return undefined;
+
+	const text = `left ${describe(ownUnanswered)} requests unanswered`;
+	return { state: "bad", reason: "unanswered", text, siblingsText: describe(siblingUnanswered) };
 }
 
 function judgeTime(own: TrafficCounts, siblings: TrafficCounts): BadJudgement | undefined {
 	const [ownMs, siblingsMs] = [meanResponseMs(own), meanResponseMs(siblings)];
-	if (ownMs <= factor * siblingsMs + margins.slowMs) return undefined;
+	if (ownMs <= outlierFactor * siblingsMs + margins.slowMs) return undefined;
 
-	// A single long poll can inflate the mean. The total time divided by the longest time is a lower bound on the number
-	// of requests that contributed to it.
+	// A single long poll can inflate the mean, so also require many slow requests. Their number is not measured, but the
+	// total time divided by the longest time is a lower bound on the number of requests that contributed to the total.
 	const slowestMs = Math.max(own.SlowestMs, ownMs);
-	const mine = { hits: Math.floor(own.ResponseMs / slowestMs), total: own.Responses };
-	const theirs = {
+	const ownSlow = { hits: Math.floor(own.ResponseMs / slowestMs), total: own.Responses };
+	// The siblings' requests that are still waiting count as slow, because they may take just as long.
+	const siblingSlow = {
 		hits: Math.floor(siblings.ResponseMs / slowestMs) + siblings.Waiting,
 		total: siblings.Responses + siblings.Waiting,
 	};
-	if (!isDelayed(mine, theirs, margins.slow)) return undefined;
+	if (!isDelayed(ownSlow, siblingSlow, margins.slow)) return undefined;
 
 	const text = `had a mean response time of ${Math.round(ownMs)} ms`;
 	return { state: "bad", reason: "slow", text, siblingsText: `${Math.round(siblingsMs)} ms` };
 }
 
-function isDelayed(mine: Share, theirs: Share, margin: number): boolean {
-	return mine.hits >= delaysMin && exceeds(mine, theirs, margin) && chanceOfSplit(mine, theirs) <= chances.delays;
+/**
+ * Returns whether an instance has enough delayed requests, and significantly more than its siblings, to count as bad.
+ */
+function isDelayed(own: Share, siblings: Share, margin: number): boolean {
+	if (own.hits < delayedRequestsMin || !exceeds(own, siblings, margin)) return false;
+	return chanceOfSplit(own, siblings) <= pValuesMax.delays;
 }
 
-function exceeds(mine: Share, theirs: Share, margin: number): boolean {
-	return ratio(mine) > factor * ratio(theirs) + margin;
+function exceeds(own: Share, siblings: Share, margin: number): boolean {
+	return ratio(own) > outlierFactor * ratio(siblings) + margin;
 }
 
 function failures(counts: TrafficCounts): Share {

@@ -9,10 +9,12 @@ export interface AlternativeNames {
 	readonly ipAddresses?: readonly string[];
 }
 
+/** The DER tags of the kinds of names, which are the context-specific tags [2], [6] and [7]. */
 const tags = { dnsName: 0x82, uri: 0x86, ipAddress: 0x87 } as const;
 
 /** Encodes the names as the content of a subjectAltName extension. */
 export function encodeNames({ dnsNames = [], uris = [], ipAddresses = [] }: AlternativeNames): Buffer {
+	// `false` selects the primitive form, in which the content is plain bytes rather than nested elements.
 	return sequence(
 		...dnsNames.map((name) => context(2, false, Buffer.from(name, "latin1"))),
 		...uris.map((uri) => context(6, false, Buffer.from(uri, "latin1"))),
@@ -44,7 +46,7 @@ function addressOctets(address: string): Buffer {
 	if (isIPv4(address)) return Buffer.from(address.split(".").map(Number));
 	if (!isIPv6(address)) throw new Error(`${address} is not an IP address`);
 
-	// The URL parser returns the canonical form of an IPv6 address.
+	// The URL parser normalizes the address to hexadecimal groups with at most one `::`, which is then expanded to zeros.
 	const [head = "", tail] = new URL(`http://[${address}]/`).hostname.slice(1, -1).split("::");
 	const left = head === "" ? [] : head.split(":");
 	const right = tail === undefined || tail === "" ? [] : tail.split(":");
@@ -56,5 +58,6 @@ function formatAddress(octets: Uint8Array): string {
 	if (octets.length === 4) return octets.join(".");
 	if (octets.length !== 16) throw new Error("it contains an IP address of invalid length");
 	const hex = Buffer.from(octets).toString("hex");
+	// Insert a colon after every four digits, and let the URL parser shorten the result to the canonical form.
 	return new URL(`http://[${hex.replace(/(?<=.)(?=(?:.{4})+$)/g, ":")}]/`).hostname.slice(1, -1);
 }

@@ -19,7 +19,7 @@ const dayMs = 86_400_000;
 /** Certificates are backdated by a minute, so that peers whose clocks are slightly behind accept them. */
 const backdateMs = 60_000;
 
-/** One component of a subject's name. A certificate contains the components in the order listed here. */
+/** One component of a subject's name: its type, such as CN for the common name, and its value. */
 export type NamePart = readonly ["C" | "ST" | "L" | "O" | "STREET" | "POSTAL" | "CN", string];
 
 /** The content of a certificate. */
@@ -32,8 +32,8 @@ export interface CertificateContent {
 	readonly nowMs: number;
 	/**
 	 * Set if the certificate is a CA. `permittedDomains` lists the DNS domains that it can sign for, and an empty list
-	 * allows all. With `isLast`, it cannot sign other CAs. With `excludesAddresses`, a CA with permitted domains cannot
-	 * sign for IP addresses.
+	 * allows all. With `signsLeavesOnly`, it cannot sign other CAs. With `excludesAddresses`, a CA with permitted domains
+	 * cannot sign for IP addresses.
 	 */
 	readonly authority?: {
 		readonly permittedDomains: readonly string[];
@@ -46,6 +46,7 @@ export interface CertificateContent {
 	readonly usages?: readonly ("server" | "client")[];
 }
 
+/** The object identifiers (OIDs) of name components, key usages, extensions and signature algorithms. */
 const oid = {
 	C: "2.5.4.6",
 	ST: "2.5.4.8",
@@ -76,7 +77,9 @@ export function createCertificate(content: CertificateContent, signer: KeyObject
 	const subject = nameElement(content.subject);
 	const signature = signatureAlgorithm(signer);
 
+	// These are the fields of `TBSCertificate`, in order (RFC 5280 §4.1).
 	const toSign = sequence(
+		// Version 3 is encoded as 2.
 		context(0, true, unsignedInteger(Buffer.from([2]))),
 		// The serial number must be positive and have at most 20 octets (RFC 5280 §4.1.2.2). It is random, so that two CAs
 		// never use the same one.
@@ -100,6 +103,7 @@ export function signatureAlgorithm({ asymmetricKeyType }: KeyObject): Buffer {
 	if (asymmetricKeyType === "ec") return sequence(objectIdentifier(oid.ecdsaWithSha256));
 	if (asymmetricKeyType !== "rsa")
 		throw new Error(`keys of type ${asymmetricKeyType} cannot sign; use an RSA, EC or Ed25519 key`);
+	// RSA's identifier is followed by a NULL parameter.
 	return sequence(objectIdentifier(oid.rsaWithSha256), Buffer.from([0x05, 0x00]));
 }
 
@@ -119,36 +123,41 @@ function nameElement(parts: readonly NamePart[]): Buffer {
 function extensions(content: CertificateContent): Buffer[] {
 	const { authority, dnsNames = [], ipAddresses = [], uris = [], usages = [] } = content;
 	const list: Buffer[] = [];
-	const add = (id: string, critical: boolean, value: Uint8Array) =>
-		list.push(sequence(objectIdentifier(id), ...(critical ? [boolean(true)] : []), octetString(value)));
+	const [critical, nonCritical] = [true, false];
+	const add = (id: string, isCritical: boolean, value: Uint8Array) =>
+		list.push(sequence(objectIdentifier(id), ...(isCritical ? [boolean(true)] : []), octetString(value)));
 
-	// Bits from the left (RFC 5280 §4.2.1.3): 0 digitalSignature, 2 keyEncipherment, 5 keyCertSign, 6 cRLSign.
-	if (authority === undefined) add(oid.keyUsage, true, bitString(Buffer.from([0b1010_0000]), 5));
-	else add(oid.keyUsage, true, bitString(Buffer.from([0b1000_0110]), 1));
+	// The key usage bits, counted from the left (RFC 5280 §4.2.1.3), are 0 for digitalSignature, 2 for keyEncipherment,
+	// 5 for keyCertSign and 6 for cRLSign. The second argument of `bitString` is the number of trailing zero bits.
+	if (authority === undefined) add(oid.keyUsage, critical, bitString(Buffer.from([0b1010_0000]), 5));
+	else add(oid.keyUsage, critical, bitString(Buffer.from([0b1000_0110]), 1));
 	if (usages.length > 0)
-		add(oid.extendedKeyUsage, false, sequence(...usages.map((each) => objectIdentifier(oid[each]))));
+		add(oid.extendedKeyUsage, nonCritical, sequence(...usages.map((each) => objectIdentifier(oid[each]))));
 
 	const pathLengthLimit = authority?.isLast === true ? [unsignedInteger(Buffer.of(0))] : [];
-	add(oid.basicConstraints, true, authority === undefined ? sequence() : sequence(boolean(true), ...pathLengthLimit));
+	const basicConstraints = authority === undefined ? sequence() : sequence(boolean(true), ...pathLengthLimit);
+	add(oid.basicConstraints, critical, basicConstraints);
 
-	add(oid.subjectKeyId, false, octetString(keyId(content.publicKey)));
-	// Copy the key ID from the issuer's certificate. OpenSSL finds the issuer only by that value (RFC 5280 §4.2.1.2), and
-	// every program computes it differently.
+	add(oid.subjectKeyId, nonCritical, octetString(keyId(content.publicKey)));
+	// Copy the issuer's key ID from its certificate instead of computing it. OpenSSL finds the issuer only by that value
+	// (RFC 5280 §4.2.1.2), and every program computes it differently.
 	const issuerId = content.issuer === undefined ? keyId(content.publicKey) : statedKeyId(content.issuer);
-	if (issuerId !== undefined) add(oid.authorityKeyId, false, sequence(context(0, false, issuerId)));
+	if (issuerId !== undefined) add(oid.authorityKeyId, nonCritical, sequence(context(0, false, issuerId)));
 
 	if (dnsNames.length + ipAddresses.length + uris.length > 0) {
-		add(oid.subjectAltName, false, encodeNames({ dnsNames, uris, ipAddresses }));
+		add(oid.subjectAltName, nonCritical, encodeNames({ dnsNames, uris, ipAddresses }));
 	}
 
+	// In the name constraints, tag [0] holds the permitted names and [1] the excluded ones. Tag [2] is a DNS name, and
+	// [7] an IP network.
 	if (authority !== undefined && authority.permittedDomains.length > 0) {
 		const permitted = authority.permittedDomains.map((domain) =>
 			sequence(context(2, false, Buffer.from(domain, "latin1"))),
 		);
-		// An all-zero address and mask cover all of IPv4 or IPv6.
+		// An all-zero address and mask, 8 octets for IPv4 and 32 for IPv6, cover every address.
 		const networks = [8, 32].map((octets) => sequence(context(7, false, Buffer.alloc(octets))));
 		const excluded = authority.excludesAddresses === true ? [context(1, true, ...networks)] : [];
-		add(oid.nameConstraints, true, sequence(context(0, true, ...permitted), ...excluded));
+		add(oid.nameConstraints, critical, sequence(context(0, true, ...permitted), ...excluded));
 	}
 
 	return list;

@@ -46,9 +46,11 @@ export function bitString(content: Uint8Array, unusedBits = 0): Buffer {
 /** Returns an object identifier such as `1.2.840.10045.2.1` (X.690 §8.19). */
 export function objectIdentifier(dotted: string): Buffer {
 	const [first = 0, second = 0, ...rest] = dotted.split(".").map(Number);
+	// The first two numbers (arcs) are combined into one octet.
 	return element(0x06, Buffer.from([first * 40 + second, ...rest.flatMap(base128)]));
 }
 
+/** Encodes a number with seven bits per octet, highest first. The top bit is set in all octets but the last. */
 function base128(arc: number): number[] {
 	const octets = [arc % 128];
 	for (let rest = Math.floor(arc / 128); rest > 0; rest = Math.floor(rest / 128)) octets.unshift((rest % 128) | 0x80);
@@ -57,6 +59,7 @@ function base128(arc: number): number[] {
 
 /** Returns a time: UTCTime until 2049, and GeneralizedTime after that (RFC 5280 §4.1.2.5). */
 export function time(epochMs: number): Buffer {
+	// The format is YYYYMMDDHHMMSSZ. UTCTime omits the century.
 	const text = `${new Date(epochMs).toISOString().replaceAll(/[-:T]|\.\d+/g, "")}`;
 	const year = Number(text.slice(0, 4));
 	return year < 2050 ? element(0x17, Buffer.from(text.slice(2))) : element(0x18, Buffer.from(text));

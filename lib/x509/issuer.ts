@@ -16,12 +16,14 @@ function parseCertificateFields(der: Uint8Array): readonly DerElement[] {
 
 /** Returns a certificate's subject as raw DER, because a certificate must repeat its issuer's name byte for byte. */
 export function rawSubject(certificate: X509Certificate): Buffer {
-	return Buffer.from(parseCertificateFields(certificate.raw)[4]?.bytes ?? []);
+	const [, , , , subject] = parseCertificateFields(certificate.raw);
+	return Buffer.from(subject?.bytes ?? []);
 }
 
 /** Returns a certificate's subject key identifier, or undefined if it has none. */
 export function statedKeyId(certificate: X509Certificate): Uint8Array | undefined {
 	const [extensions] = childrenOf(parseCertificateFields(certificate.raw).find(({ tag }) => tag === extensionsTag));
+	// Each extension is a sequence that starts with its object identifier and ends with its value, which is nested DER.
 	const found = childrenOf(extensions)
 		.map(childrenOf)
 		.find(([id]) => id !== undefined && dottedIdentifier(id.content) === subjectKeyId);

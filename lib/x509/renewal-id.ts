@@ -8,12 +8,18 @@ const tags = { integer: 0x02, keyIdentifier: 0x80, extensions: 0xa3 } as const;
  * serial number. Returns undefined if the certificate (DER) has no such key identifier.
  */
 export function renewalId(certificate: Uint8Array): string | undefined {
-	const fields = childrenOf(childrenOf(derElements(certificate)[0])[0]);
+	const [signedPart] = childrenOf(derElements(certificate)[0]);
+	const fields = childrenOf(signedPart);
+	// The serial number is the first plain integer among the fields.
 	const serial = fields.find(({ tag }) => tag === tags.integer);
-	const extension = childrenOf(childrenOf(fields.find(({ tag }) => tag === tags.extensions))[0])
+
+	// Each extension is a sequence that starts with its object identifier and ends with its value, which is nested DER.
+	const [extensionList] = childrenOf(fields.find(({ tag }) => tag === tags.extensions));
+	const extension = childrenOf(extensionList)
 		.map(childrenOf)
 		.find(([id]) => id !== undefined && dottedIdentifier(id.content) === caKeyId);
-	const key = childrenOf(childrenOf(extension?.at(-1))[0]).find(({ tag }) => tag === tags.keyIdentifier);
+	const [extensionValue] = childrenOf(extension?.at(-1));
+	const key = childrenOf(extensionValue).find(({ tag }) => tag === tags.keyIdentifier);
 
 	if (serial === undefined || key === undefined) return undefined;
 	return [key, serial].map(({ content }) => Buffer.from(content).toString("base64url")).join(".");

@@ -10,7 +10,7 @@ import { childrenOf, type DerElement, derElements, dottedIdentifier } from "./de
  * `publicKey`.
  */
 export interface SigningRequest extends Required<AlternativeNames> {
-	/** PEM. */
+	/** The public key in PEM. */
 	readonly publicKey: string;
 }
 
@@ -18,7 +18,10 @@ const lengthMax = 16 * 1024;
 const extensionRequest = "1.2.840.113549.1.9.14";
 const subjectAltName = "2.5.29.17";
 
-/** Maps the signature algorithms to their digests. Ed25519 hashes the data itself. */
+/**
+ * Maps the object identifiers of the signature algorithms (ECDSA, RSA and Ed25519) to their digests. Ed25519 has none,
+ * because it hashes the data itself.
+ */
 const digests: Readonly<Record<string, string | null>> = {
 	"1.2.840.10045.4.3.2": "sha256",
 	"1.2.840.10045.4.3.3": "sha384",
@@ -47,6 +50,7 @@ export function readSigningRequest(pem: string): SigningRequest {
 
 function decode(bytes: Uint8Array): SigningRequest {
 	const [info, algorithm, signature] = childrenOf(derElements(bytes)[0]);
+	// `info` is the signed part. It holds the version, the subject, the public key and the attributes.
 	const [, , key, attributes] = childrenOf(info);
 	if (info === undefined || key === undefined || signature === undefined) throw new Error("it is incomplete");
 
@@ -54,7 +58,7 @@ function decode(bytes: Uint8Array): SigningRequest {
 	const algorithmId = dottedIdentifier(childrenOf(algorithm)[0]?.content ?? new Uint8Array());
 	const digest = Object.hasOwn(digests, algorithmId) ? digests[algorithmId] : undefined;
 	if (digest === undefined) throw new Error(`its signature algorithm (${algorithmId}) is not supported`);
-	// The first octet of a bit string is the number of unused bits.
+	// Skip the first octet of the signature, which is a bit string and therefore starts with the number of unused bits.
 	if (!verify(digest, info.bytes, publicKey, signature.content.subarray(1)))
 		throw new Error("its signature was not made with the key that it contains");
 
@@ -63,6 +67,9 @@ function decode(bytes: Uint8Array): SigningRequest {
 	return { ...names, publicKey: publicKey.export({ type: "spki", format: "pem" }).toString() };
 }
 
+/**
+ * Returns the names in the subjectAltName extension, which a request carries inside its `extensionRequest` attribute.
+ */
 function requestedNames(attributes: DerElement | undefined): ReturnType<typeof decodeNames> {
 	for (const attribute of childrenOf(attributes)) {
 		const [id, values] = childrenOf(attribute);

@@ -6,7 +6,7 @@ import { TextParts } from "./text-parts.ts";
 interface Header {
 	/** Whether single line breaks are folded into spaces. */
 	readonly isFolded: boolean;
-	/** Which trailing line breaks are kept: all (`+`), none (`-`), or one. */
+	/** Which trailing line breaks are kept: all (`+`), none (`-`), or one (the default). YAML calls this chomping. */
 	readonly keeps: "all" | "none" | "one";
 	/**
 	 * The indentation of the lines relative to the enclosing list or map, or undefined if it is taken from the first
@@ -29,6 +29,7 @@ export function readBlock(cursor: Cursor, indent: number): string {
 	for (;;) {
 		const empty = skipEmptyLines(cursor, contentIndent);
 		contentIndent ??= Math.max(empty.widest, indent + 1);
+		// A line with less indentation ends the scalar.
 		if (cursor.column !== contentIndent || cursor.isDocumentEnd) {
 			if (cursor.code !== char.end) cursor.at = cursor.lineStart;
 			cursor.isFresh = true;
@@ -37,7 +38,10 @@ export function readBlock(cursor: Cursor, indent: number): string {
 		}
 
 		const startsBlank = isBlank(cursor.code);
-		if (!isFolded || previousStartedBlank || startsBlank || lineEnd === "") parts.add(lineEnd);
+		// In a folded scalar, the break between two lines becomes a space, or is dropped if empty lines follow it. Breaks
+		// next to a line with extra indentation are never folded.
+		const keepsLineBreak = !isFolded || previousStartedBlank || startsBlank || lineEnd === "";
+		if (keepsLineBreak) parts.add(lineEnd);
 		else if (empty.count === 0) parts.add(" ");
 		if (empty.count > 0) parts.add("\n".repeat(empty.count));
 		previousStartedBlank = startsBlank;
@@ -85,6 +89,7 @@ function skipEmptyLines(
 		while (cursor.code === char.space && (indent === undefined || cursor.column < indent)) cursor.at++;
 		const { code, column } = cursor;
 		widest = Math.max(widest, column);
+		// A tab cannot be indentation, so it is skipped only if nothing but blanks follow on its line.
 		if (code === char.tab && (indent === undefined || column < indent)) {
 			if (!isEmptyLine(cursor)) return { count, widest };
 			cursor.skipBlanks();

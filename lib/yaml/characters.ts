@@ -1,5 +1,6 @@
 /** The characters that are significant in YAML, as UTF-16 code units. */
 export const char = {
+	// The sentinel that `Cursor` appends to the text.
 	end: 0,
 	tab: 9,
 	lineFeed: 10,
@@ -40,6 +41,7 @@ export function isLineEnd(code: number): boolean {
 
 /** Returns whether the character separates tokens: a blank, a line break, or the end of the text. */
 export function isSeparator(code: number): boolean {
+	// The first comparison is a shortcut for the common case, because all separators are control characters or the space.
 	return code <= char.space && (isBlank(code) || isLineEnd(code) || code === char.end);
 }
 

@@ -2,12 +2,15 @@ import { char, isBlank, isLineEnd, isSeparator } from "./characters.ts";
 import type { Fail } from "./error.ts";
 
 /**
- * A fake `lineStart` that puts a line's tokens to the right of every column, so that they never align with a list or
- * map.
+ * A fake `lineStart` for a line whose indentation contains a tab. It makes every column on that line huge, so that its
+ * tokens never align with the items of a list or the keys of a map.
  */
 const noColumn = -(2 ** 29);
 
-/** Matches empty lines and comments. It is several times faster than a loop, but only for more than a few lines. */
+/**
+ * Matches a run of empty lines and comment lines. It is several times faster than a loop for long runs, but slower for
+ * short ones, so it is used only after `linesBeforePattern` lines.
+ */
 const linesWithoutValues = /(?:[ \t]*(?:#[^\n\r]*)?(?:\r\n?|\n)){1,4096}/y;
 const fewLines = 8;
 
@@ -16,6 +19,7 @@ export class Cursor {
 	/** The text, followed by `char.end` as a sentinel, which cannot occur in the text itself. */
 	readonly text: string;
 	readonly fail: Fail;
+	// The current position in `text`.
 	at = 0;
 	/** Position of the first character of the current line. */
 	lineStart = 0;
@@ -33,7 +37,7 @@ export class Cursor {
 		if (text.charCodeAt(0) === char.byteOrderMark) this.at = this.lineStart = 1;
 	}
 
-	/** The current character. */
+	/** The current character, as a UTF-16 code unit. */
 	get code(): number {
 		return this.text.charCodeAt(this.at);
 	}
@@ -42,7 +46,10 @@ export class Cursor {
 		return this.at - this.lineStart;
 	}
 
-	/** Returns whether the cursor is at this character, followed by a separator. */
+	/**
+	 * Returns whether the cursor is at this character, followed by a separator. Only then do `-`, `?` and `:` act as
+	 * indicators rather than as text.
+	 */
 	isMark(code: number): boolean {
 		return this.code === code && isSeparator(this.text.charCodeAt(this.at + 1));
 	}
@@ -130,7 +137,7 @@ export class Cursor {
 		if (!this.isFresh || isSeparator(code) || code === char.hash) return code;
 		if (start === this.lineStart) this.fail(start, "found a tab where the line must be indented by spaces");
 
-		// After `- ` or after spaces, a tab may precede a scalar, but not the keys or items of a block collection.
+		// After `- ` or after spaces, a tab may precede a scalar, but not the keys or items of a block list or map.
 		this.isFresh = false;
 		if (this.text.slice(this.lineStart, start).trim() === "") this.lineStart = noColumn;
 		return code;

@@ -34,6 +34,7 @@ function lineAt(text: string, offset: number): number {
 	let line = 1;
 	for (let at = 0; at < offset; at++) {
 		const code = text.charCodeAt(at);
+		// Count CR, LF and CRLF as one line break each.
 		if (code === char.carriageReturn || (code === char.lineFeed && text.charCodeAt(at - 1) !== char.carriageReturn))
 			line++;
 	}

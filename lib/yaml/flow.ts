@@ -10,6 +10,7 @@ import type { Properties, Values, YamlMap, YamlValue } from "./values.ts";
 export class FlowReader {
 	readonly #cursor: Cursor;
 	readonly #values: Values;
+	/** Maps the tag handles from `%TAG` directives, such as `!e!`, to their prefixes. */
 	readonly #handles: ReadonlyMap<string, string>;
 	/** Whether the last value was written as an alias. */
 	#isAlias = false;
@@ -20,7 +21,7 @@ export class FlowReader {
 		this.#handles = handles;
 	}
 
-	/** Reads the list or map that begins at the cursor. */
+	/** Reads the list or map that begins at the cursor. `properties` are its anchor and tag. */
 	collection(properties: Properties | undefined): YamlValue {
 		const cursor = this.#cursor;
 		const { at: start, isInFlow } = cursor;
@@ -38,6 +39,7 @@ export class FlowReader {
 		const cursor = this.#cursor;
 		const items: YamlValue[] = [];
 		while (this.#hasNext(start, char.closeList, items.length === 0)) {
+			// An item is normally a single value. It can also be a map with one entry, written as `key: value` or `? key`.
 			const { at, lineStart } = cursor;
 			const isPair = cursor.isMark(char.question);
 			const item = isPair ? undefined : this.#readValue();
@@ -47,6 +49,7 @@ export class FlowReader {
 				continue;
 			}
 
+			// Without `?`, a key must be on the same line as its colon.
 			if (!isPair && cursor.lineStart !== lineStart) cursor.fail(at, "did not find expected ',' or ']'");
 			const entries = new MapEntries(this.#values.rules, cursor.fail);
 			this.#readEntry(
@@ -69,10 +72,14 @@ export class FlowReader {
 		return entries.finish();
 	}
 
-	/** Moves to the next item and returns true, or moves past the closing bracket and returns false. */
+	/**
+	 * Moves to the next item and returns true, or moves past the closing bracket and returns false. `start` is the
+	 * position of the opening bracket, and `close` the character code of the closing one.
+	 */
 	#hasNext(start: number, close: number, isFirst: boolean): boolean {
 		const cursor = this.#cursor;
 		const bracket = String.fromCharCode(close);
+		// Skip the opening bracket.
 		if (isFirst) cursor.at++;
 		cursor.skip();
 
@@ -129,7 +136,7 @@ export class FlowReader {
 		return { value, text, isMerge: isPlain && text === mergeKey, at };
 	}
 
-	/** Reads a value. The value is null if it consists only of properties, or if a colon comes first. */
+	/** Reads a value. The value is null if it consists only of an anchor or a tag, or if a colon comes first. */
 	#readValue(): YamlValue {
 		const cursor = this.#cursor;
 		const properties = startsProperties(cursor) ? readProperties(cursor, this.#handles) : undefined;
@@ -144,13 +151,17 @@ export class FlowReader {
 			case char.asterisk:
 				return this.#values.alias(readName(cursor), at);
 			case char.doubleQuote:
-			case char.singleQuote:
-				return this.#values.scalar(readQuoted(cursor), false, properties, at);
+			case char.singleQuote: {
+				const isPlain = false;
+				return this.#values.scalar(readQuoted(cursor), isPlain, properties, at);
+			}
 		}
 
-		if (startsPlain(cursor)) return this.#values.scalar(readPlain(cursor, -1), true, properties, at);
+		// What remains is a plain (unquoted) scalar, which may be empty. -1 means that no indentation is required.
+		const isPlain = true;
+		if (startsPlain(cursor)) return this.#values.scalar(readPlain(cursor, -1), isPlain, properties, at);
 		if (properties === undefined && code !== char.colon && !cursor.isDocumentEnd)
 			cursor.fail(at, "did not find expected node content");
-		return this.#values.scalar("", true, properties, at);
+		return this.#values.scalar("", isPlain, properties, at);
 	}
 }

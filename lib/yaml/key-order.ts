@@ -4,19 +4,22 @@
  */
 export function compareYamlKeys(a: string, b: string): number {
 	const [left, right] = [[...a], [...b]];
+	// Find the first difference. If there is none, the shorter key comes first.
 	const at = left.findIndex((rune, position) => rune !== right[position]);
 	if (at === -1 || at >= right.length) return left.length - right.length;
 
 	const [one = "", other = ""] = [left[at], right[at]];
-	const letters = [/\p{L}/u.test(one), /\p{L}/u.test(other)] as const;
-	if (letters[0] !== letters[1]) return letters[0] ? 1 : -1;
-	if (!letters[0]) {
-		// A `0` after other digits is part of the same number: `10` follows `1a`.
+	const [isLeftLetter, isRightLetter] = [/\p{L}/u.test(one), /\p{L}/u.test(other)];
+	if (isLeftLetter !== isRightLetter) return isLeftLetter ? 1 : -1;
+
+	if (!isLeftLetter) {
+		// Compare the numbers that start here. A `0` in the middle of a number is significant, as in 100 and 12, so put a 1
+		// in front of both numbers to keep it from being read as a leading zero.
 		const prefix = (one === "0" || other === "0") && followsDigit(left, at) ? "1" : "";
-		const runs = [digitsFrom(left, at), digitsFrom(right, at)] as const;
-		const difference = BigInt(`${prefix}${runs[0]}` || 0) - BigInt(`${prefix}${runs[1]}` || 0);
+		const [leftDigits, rightDigits] = [digitsFrom(left, at), digitsFrom(right, at)];
+		const difference = BigInt(`${prefix}${leftDigits}` || 0) - BigInt(`${prefix}${rightDigits}` || 0);
 		if (difference !== 0n) return difference > 0n ? 1 : -1;
-		if (runs[0].length !== runs[1].length) return runs[0].length - runs[1].length;
+		if (leftDigits.length !== rightDigits.length) return leftDigits.length - rightDigits.length;
 	}
 
 	return (one.codePointAt(0) ?? 0) - (other.codePointAt(0) ?? 0);

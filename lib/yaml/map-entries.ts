@@ -8,21 +8,32 @@ export const mergeKey = "<<";
 /** A map key as written in the source. */
 export interface Key {
 	readonly value: YamlValue;
-	/** The text of a scalar key, or undefined for aliases. */
+	/** The text of a scalar key, or undefined if the key is an alias, a list or a map. */
 	readonly text: string | undefined;
 	/** Whether the key is `mergeKey` without quotes. */
 	readonly isMerge: boolean;
+	/** The key's position in the text. */
 	readonly at: number;
 }
 
-/** Collects the entries of a map. */
+/**
+ * Collects the entries of a map. The rules select the version of Go's yaml library to imitate. With `v3`, duplicate
+ * keys are errors, and the map's own entries always win over merged ones. Otherwise later entries overwrite earlier
+ * ones.
+ */
 export class MapEntries {
 	readonly #rules: YamlRules;
 	readonly #fail: Fail;
 	readonly #entries = new Map<YamlScalar, YamlValue>();
-	/** The source text of the non-string keys, because `1` and `"1"` count as the same key. */
+	/**
+	 * The source text of the keys that are not in `#entries` under that text, such as numbers. It is needed to detect
+	 * duplicates, because `1` and `"1"` count as the same key.
+	 */
 	#otherTexts: Set<string> | undefined;
-	/** The merged maps. Their entries are added last, and only where the map does not have its own. */
+	/**
+	 * With the `v3` rules, the maps to merge in. Their entries are added last, and only for keys that the map does not
+	 * have yet.
+	 */
 	#merged: YamlMap[] | undefined;
 
 	constructor(rules: YamlRules, fail: Fail) {
@@ -47,6 +58,7 @@ export class MapEntries {
 	}
 
 	#merge(value: YamlValue, isAlias: boolean, at: number): void {
+		// The value is one map or a list of maps, in which earlier maps win. An alias of a list is not accepted.
 		const maps = Array.isArray(value) && !isAlias ? (value as readonly YamlValue[]) : [value];
 		if (!maps.every((map) => map instanceof Map))
 			this.#fail(at, "map merge requires map or sequence of maps as the value");

@@ -14,6 +14,10 @@ const keyLengthMax = 1024;
 
 const noHandles: ReadonlyMap<string, string> = new Map();
 
+/** The values for the `allowsUnindentedList` parameter. Only a list inside a map may start in its parent's column. */
+const listMayBeUnindented = true;
+const listMustBeIndented = false;
+
 /** Returns the values of the first `countMax` documents in a text. */
 export function parseDocuments(text: string, options: ValueOptions, fail: Fail, countMax: number): YamlValue[] {
 	const cursor = new Cursor(text, fail);
@@ -21,6 +25,7 @@ export function parseDocuments(text: string, options: ValueOptions, fail: Fail, 
 
 	while (documents.length < countMax) {
 		cursor.skip();
+		// Skip `...` markers, which end the previous document.
 		while (cursor.column === 0 && cursor.isTripleMark(char.point)) {
 			cursor.at += 3;
 			cursor.isFresh = false;
@@ -28,6 +33,7 @@ export function parseDocuments(text: string, options: ValueOptions, fail: Fail, 
 			if (!cursor.isFresh && cursor.code !== char.end) fail(cursor.at, "expected the end of the line after ...");
 		}
 
+		// Read the `%` directives and the `---` marker that may start a document.
 		const handles = readDirectives(cursor);
 		const hasStartMarker = cursor.column === 0 && cursor.isTripleMark(char.minus);
 		if (!hasStartMarker && handles !== undefined) fail(cursor.at, "expected --- after the lines that begin with %");
@@ -45,7 +51,8 @@ export function parseDocuments(text: string, options: ValueOptions, fail: Fail, 
 
 /**
  * Reads one document in block style, where indentation defines lists and maps. In all methods, `indent` is the column
- * of the enclosing list or map, or -1 if there is none.
+ * of the enclosing list or map, or -1 if there is none. A value's properties are its anchor (`&name`) and its tag
+ * (`!type`).
  */
 class BlockReader {
 	readonly #cursor: Cursor;
@@ -63,14 +70,14 @@ class BlockReader {
 	}
 
 	document(): YamlValue {
-		const value = this.#readValue(-1, false, undefined);
+		const value = this.#readValue(-1, listMustBeIndented, undefined);
 		this.#cursor.skip();
 		return this.#cursor.isDocumentEnd ? value : this.#failHere();
 	}
 
 	/**
-	 * Reads a value. `mayBeLevel` allows a list to start in the same column as the enclosing map. `before` holds the
-	 * properties from earlier lines.
+	 * Reads a value. `allowsUnindentedList` allows a list to start in the same column as the enclosing map.
+	 * `earlierProperties` holds the value's properties from earlier lines.
 	 */
 	#readValue(indent: number, mayBeLevel: boolean, before: Properties | undefined): YamlValue {
 		const cursor = this.#cursor;
@@ -79,6 +86,7 @@ class BlockReader {
 
 		const { at, column, isFresh } = cursor;
 		const isItem = cursor.isMark(char.minus);
+		// If the next token is not indented enough, it belongs to an enclosing list or map, and this value is empty.
 		const isOutside = column < indent || (column === indent && !(isItem && mayBeLevel));
 		if (isOutside || cursor.isDocumentEnd) return this.#values.scalar("", true, before, at);
 
@@ -91,6 +99,7 @@ class BlockReader {
 
 		const own = startsProperties(cursor) ? readProperties(cursor, this.#handles) : undefined;
 		const { code } = cursor;
+		// If the properties are alone on their line, the value follows on a later line.
 		if (own !== undefined && (isLineEnd(code) || code === char.hash || code === char.end))
 			return this.#readValue(indent, mayBeLevel, this.#mergeProperties(before, own));
 		if (code === char.pipe || code === char.greater)
@@ -120,6 +129,7 @@ class BlockReader {
 		if (!cursor.isMark(char.colon))
 			return text === undefined ? value : this.#values.scalar(text, isPlain, this.#mergeProperties(before, own), at);
 
+		// A colon follows, so the value is a key. That requires a place where a map can start, and a short key on one line.
 		if (!isFresh || cursor.lineStart !== lineStart || cursor.at - at > keyLengthMax)
 			cursor.fail(cursor.at, "mapping values are not allowed in this context");
 		return this.#readMap(start.column, this.#createKey(text, isPlain, own, value, at), before);
@@ -161,7 +171,7 @@ class BlockReader {
 		do {
 			cursor.at++;
 			cursor.isFresh = true;
-			items.push(this.#readValue(column, false, undefined));
+			items.push(this.#readValue(column, listMustBeIndented, undefined));
 			cursor.skip();
 		} while (cursor.column === column && cursor.isMark(char.minus));
 
@@ -191,11 +201,12 @@ class BlockReader {
 		let key = first;
 		let hasValue = true;
 
+		// An explicit key starts with `?`. Its value, if it has one, follows after a colon on a later line.
 		if (key === undefined && cursor.isMark(char.question)) {
 			const { at } = cursor;
 			cursor.at++;
 			cursor.isFresh = true;
-			const value = this.#readValue(column, true, undefined);
+			const value = this.#readValue(column, listMayBeUnindented, undefined);
 			const isScalar = (typeof value !== "object" || value === null) && !this.#isAlias;
 			key = { value, text: isScalar ? String(value ?? "") : undefined, isMerge: false, at };
 			cursor.skip();
@@ -205,7 +216,7 @@ class BlockReader {
 
 		this.#isAlias = false;
 		if (hasValue) cursor.at++;
-		entries.add(key, hasValue ? this.#readValue(column, true, undefined) : null, this.#isAlias);
+		entries.add(key, hasValue ? this.#readValue(column, listMayBeUnindented, undefined) : null, this.#isAlias);
 	}
 
 	/** Reads a key that is on the same line as its colon, and moves to the colon. */
@@ -249,7 +260,10 @@ class BlockReader {
 	}
 }
 
-/** The start of a value, and its properties: `own` are on the same line, and `before` on earlier lines. */
+/**
+ * The start of a value. `lineProperties` are its properties on the same line, and `earlierProperties` those on earlier
+ * lines.
+ */
 interface ValueStart {
 	readonly indent: number;
 	readonly column: number;

@@ -18,15 +18,21 @@ type Reply = readonly [status: number, body: object];
  */
 export class SimulatedVault {
 	readonly clock = new FakeClock(Date.now());
+	/** The lines that the client has logged. */
 	readonly lines: string[] = [];
 	readonly requests: { readonly path: string; readonly token: string; readonly body: Record<string, unknown> }[] = [];
+	/** The secrets, by API path. */
 	readonly data = new Map<string, object>();
-	/** Overrides the response to selected requests. `away` refuses the connection. */
-	override: (path: string) => Reply | "away" | undefined = () => undefined;
+	/** Overrides the response to selected requests. `unreachable` makes the connection fail. */
+	override: (path: string) => Reply | "unreachable" | undefined = () => undefined;
 	/** The errors for a token that does not exist. OpenBao returns only the first one. */
 	tokenErrors = ["permission denied", "invalid token"];
 	/** The client certificates that were presented in requests. */
 	readonly certificates = new Set<string | undefined>();
+	/**
+	 * The leases and login tokens by name. `endMs` is the current expiry time, and `maxMs` the latest that renewals can
+	 * reach.
+	 */
 	readonly #grants = new Map<string, { readonly maxMs: number; endMs: number }>();
 
 	settings(config: Partial<VaultConfig> = {}, variables: Record<string, string> = {}) {
@@ -34,8 +40,10 @@ export class SimulatedVault {
 		return vaultSettings({ vault: { token: "root" }, autoAuth: undefined, ...mode, ...config }, variables);
 	}
 
+	/** Creates a Vault client that is connected to this model. */
 	open(config: Partial<VaultConfig> = {}): Vault {
 		const { clock } = this;
+		// `slice` removes the timestamp from each line.
 		const log = createLogger({ level: "info", clock, write: (line) => this.lines.push(line.slice(25).trim()) });
 		const connect = ({ tls }: ConnectionSettings) => ({
 			send: async (request: Request) => {
@@ -75,10 +83,12 @@ export class SimulatedVault {
 		return { values, failures, stop: () => stop.abort() };
 	}
 
+	/** Returns the number of requests so far whose path starts with the prefix. */
 	count(pathPrefix: string): number {
 		return this.requests.filter(({ path }) => path.startsWith(pathPrefix)).length;
 	}
 
+	/** Returns whether a lease or login token exists and has not expired. */
 	isValid(name: string | undefined): boolean {
 		return (this.#grants.get(name ?? "")?.endMs ?? 0) > this.clock.monotonicMs();
 	}
@@ -93,7 +103,7 @@ export class SimulatedVault {
 		this.requests.push({ path, token, body });
 
 		const reply = this.override(path) ?? this.#reply(path, token, method === "PUT" ? body : undefined);
-		if (reply === "away") throw new DiscoError("SERVER_UNREACHABLE", "cannot reach Vault", { retryable: true });
+		if (reply === "unreachable") throw new DiscoError("SERVER_UNREACHABLE", "cannot reach Vault", { retryable: true });
 		return { status: reply[0], headers: {}, text: JSON.stringify(reply[1]) };
 	}
 
@@ -115,6 +125,7 @@ export class SimulatedVault {
 			];
 		}
 
+		// A read of `db/creds/app` creates a lease, and a request with a `lease_id` renews one.
 		const lease = path === "db/creds/app" ? this.#create("lease") : body?.["lease_id"];
 		if (lease !== undefined) {
 			if (!this.isValid(lease)) return [400, { errors: ["lease not found"] }];
