@@ -175,7 +175,7 @@ describe("wrong labels", () => {
 		[{ route_use: "global" }, "has no global.tpl"],
 		[{ route_limit: "many" }, "such as 100/10s"],
 		[{ route_hold: "1h" }, "from 0s to 5m"],
-		[{ route_rewrite: "/a'b" }, "is not a path"],
+		[{ route_rewrite: "/a'b" }, "; expected a path"],
 		[{ route_header_content_length: "1" }, "cannot be set"],
 		[{ route_sticky: "yes", ROUTE_STICKY: "no" }, "set twice"],
 		[{ route_2: "a.test/admin%", route_2_auth: "staff" }, "ROUTE_2:"],

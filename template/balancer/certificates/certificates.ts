@@ -17,14 +17,15 @@ import { Store } from "./store.ts";
 import { storeKeys } from "./store-keys.ts";
 import type { CertificateDependencies, CertificateSettings, CertificateState, Certificates } from "./types.ts";
 import { UserDirectory } from "./user-directory.ts";
+import type { UserPair } from "./user-pairs.ts";
 
 /** How often files and expiry dates are checked, and failed work is retried. */
 const pollMs = 2_000;
-/** Each poll checks every host and every file, so the interval grows when there are thousands of hosts. */
+/** Each poll checks every host and every file, so with thousands of hosts the interval grows by this much per host. */
 const pollMsPerHost = 2;
 /**
- * The interval for background work while the balancer is idle and nothing is failing. Files are still checked on every
- * poll.
+ * The interval for background work while the balancer is idle and nothing is failing. The user's certificate files are
+ * still checked on every poll.
  */
 const idleWorkMs = 30_000;
 
@@ -32,7 +33,11 @@ export function createCertificates(settings: CertificateSettings, deps: Certific
 	return new BalancerCertificates(settings, deps);
 }
 
-/** Chooses the certificate source for each host, and runs the sources' background work. */
+/**
+ * Keeps track of which certificate each host is served with. A certificate comes from the user's `-certificates`
+ * directory, from disco's local CA (for local names such as `shop.test`), or from an ACME CA. The two CAs are the
+ * "sources". They obtain and renew certificates in background work, which this class schedules.
+ */
 class BalancerCertificates implements Certificates {
 	readonly #settings: CertificateSettings;
 	readonly #deps: CertificateDependencies;
@@ -42,18 +47,25 @@ class BalancerCertificates implements Certificates {
 	readonly #keys: Copies<SharedKey>;
 	readonly #ordered: Copies<OrderedCertificate>;
 	readonly #imported: ImportedCertificates;
+	/** The user's `-certificates` directory, if one is configured. */
 	readonly #dir: UserDirectory | undefined;
 	readonly #local: LocalSource;
 	readonly #acme: AcmeSource;
-	/** Undefined until the wanted hosts are known. Nothing is cleaned up before that. */
+	/**
+	 * The hosts that need a certificate. Undefined until `setHosts` is first called. The sources do no background work
+	 * before that, because they would delete certificates that only appear to be unused.
+	 */
 	#wanted: Set<string> | undefined;
+	/** Access to the keys that all balancers share. Undefined until the secret that decrypts them has been loaded. */
 	#sharing: KeySharing | undefined;
-	/** The latest error from finding the secret, and from each source's background work. */
+	/** The current error of each step of the background work: loading the secret, and the work of each source. */
 	readonly #failures = new Map<Source | "secret", string>();
 	#isStarted = false;
 	/** Rejects the promise that `run` returned. */
 	#fail: ((error: unknown) => void) | undefined;
+	/** The background work that is in progress, if any. */
 	#working: Promise<void> | undefined;
+	/** Whether another pass of background work has been requested. */
 	#isDue = false;
 
 	constructor(settings: CertificateSettings, deps: CertificateDependencies) {
@@ -108,7 +120,7 @@ class BalancerCertificates implements Certificates {
 		for (const host of hosts) {
 			if (this.#wanted.has(host)) continue;
 			this.#wanted.add(host);
-			if (this.#isStarted) this.#table.set(host, this.#find(host, nowMs));
+			if (this.#isStarted) this.#updateHost(host, nowMs);
 			isChanged = true;
 		}
 
@@ -130,69 +142,91 @@ class BalancerCertificates implements Certificates {
 	}
 
 	/**
-	 * Returns the certificate from the first source that has a valid one. Failing that, an expired certificate is better
-	 * than none.
+	 * Chooses the certificate for a host, and stores it in the host table together with any problem. It also starts or
+	 * stops the source's work for the host, depending on whether the user has supplied a valid file. Returns whether the
+	 * host's entry has changed.
 	 */
-	#find(host: string, nowMs: number): Finding {
+	#updateHost(host: string, nowMs: number): boolean {
 		const source = this.#sourceFor(host);
+
+		// First choice: a valid certificate from the user's files. The source then does not need to obtain one.
 		const { pair, problem: fileProblem } = this.#dir?.find(host, nowMs) ?? {};
-		if (pair !== undefined && pair.notBeforeMs <= nowMs && nowMs < pair.certificate.notAfterMs) {
+		const hasValidFile = pair !== undefined && pair.notBeforeMs <= nowMs && nowMs < pair.certificate.notAfterMs;
+		if (hasValidFile) {
 			source.drop(host);
-			return { certificate: pair.certificate, problem: fileProblem };
+			return this.#table.set(host, { certificate: pair.certificate, problem: fileProblem });
 		}
 
-		const found = source.take(host, nowMs);
-		const isValid = found.certificate !== undefined && nowMs < found.certificate.notAfterMs;
-		// The balancer already reports when the agent is down, so do not repeat that for every valid certificate.
-		const outage = this.#store.problem;
-		const failure = this.#failures.get("secret") ?? this.#failures.get(source);
-		if (isValid) return outage === undefined ? { ...found, problem: failure ?? found.problem } : found;
+		const fromSource = source.take(host, nowMs);
+		const agentProblem = this.#store.problem;
+		const workFailure = this.#failures.get("secret") ?? this.#failures.get(source);
+		const sourceProblem = workFailure ?? fromSource.problem;
 
-		const certificate = found.certificate ?? pair?.certificate;
-		const name = certificate === pair?.certificate ? pair?.path : "its certificate";
-		const hasExpired = certificate !== undefined && certificate.notAfterMs <= nowMs;
-		const validityProblem = hasExpired
-			? `${name} expired on ${formatUtcTime(certificate.notAfterMs)}`
-			: pair && `${name} is not valid before ${formatUtcTime(pair.notBeforeMs)}`;
-		const reasons = [validityProblem, fileProblem ?? this.#dir?.problem, outage ?? failure ?? found.problem];
-		return { certificate, problem: reasons.filter((reason) => reason !== undefined).join("; ") };
+		// Second choice: a valid certificate from the source.
+		const isValid = fromSource.certificate !== undefined && nowMs < fromSource.certificate.notAfterMs;
+		if (isValid) {
+			// While the agent is down, the background work fails too. The balancer reports that outage once, so it is not
+			// repeated for every host that still has a valid certificate.
+			const problem = agentProblem === undefined ? sourceProblem : fromSource.problem;
+			return this.#table.set(host, { certificate: fromSource.certificate, problem });
+		}
+
+		// Last resort: serve an invalid certificate, if there is one, and report every reason why there is no valid one.
+		const fallback = chooseFallback(fromSource, pair, nowMs);
+		const reasons = [fallback.problem, fileProblem ?? this.#dir?.problem, agentProblem ?? sourceProblem];
+		const problem = reasons.filter((reason) => reason !== undefined).join("; ");
+		return this.#table.set(host, { certificate: fallback.certificate, problem });
 	}
 
+	/** Brings the host table up to date, and calls `onChange` if anything in it has changed. */
 	#publish(): void {
 		const nowMs = this.#deps.clock.nowMs();
-		// Validate the thumbprint, because it becomes part of the balancer's configuration.
-		const thumbprint = /^[\w-]{43}$/.exec(asString(this.#store.get(storeKeys.account)?.["publicPart"]) ?? "")?.[0];
-		let isChanged = this.#table.setChallenges(thumbprint, pendingTokens(this.#store));
-		for (const host of this.#wanted ?? []) isChanged = this.#table.set(host, this.#find(host, nowMs)) || isChanged;
-		if (isChanged && !this.#closing.signal.aborted) this.#deps.onChange();
+
+		// The ACME account's thumbprint becomes part of the proxy's configuration, so accept it only if it is well-formed.
+		const storedThumbprint = asString(this.#store.get(storeKeys.account)?.["publicPart"]) ?? "";
+		const thumbprint = /^[\w-]{43}$/.exec(storedThumbprint)?.[0];
+		let hasChanged = this.#table.setChallenges(thumbprint, pendingTokens(this.#store));
+
+		for (const host of this.#wanted ?? []) {
+			if (this.#updateHost(host, nowMs)) hasChanged = true;
+		}
+
+		if (hasChanged && !this.#closing.signal.aborted) this.#deps.onChange();
 	}
 
+	/** Rescans the user's files and starts the background work at regular intervals, until the signal is aborted. */
 	async #poll(signal: AbortSignal): Promise<void> {
 		const { clock, activity } = this.#deps;
 
 		for (let workedMs = clock.monotonicMs(); ; ) {
 			const intervalMs = Math.max(pollMs, pollMsPerHost * (this.#wanted?.size ?? 0));
-			await pause(activity?.isIdle ? untilBeatMs(intervalMs, clock) : intervalMs, clock, signal);
+			// An idle balancer aligns this timer with its other timers, so that the process wakes up less often.
+			const delayMs = activity?.isIdle ? untilBeatMs(intervalMs, clock) : intervalMs;
+			await pause(delayMs, clock, signal);
 			if (signal.aborted) return;
 			await this.#dir?.scan();
 
 			const isQuiet = activity?.isIdle === true && this.#failures.size === 0;
 			const isWorkDue = !isQuiet || clock.monotonicMs() - workedMs >= idleWorkMs;
-			// Publish file changes right here, because the background work may be stuck waiting for the agent.
+			// Publish changes to the user's files here instead of leaving that to the background work, which may be stuck
+			// waiting for the agent.
 			if (isWorkDue || this.#dir !== undefined) this.#publish();
 			if (!isWorkDue) continue;
 
 			workedMs = clock.monotonicMs();
-			this.#wake(true);
+			const isPoll = true;
+			this.#wake(isPoll);
 		}
 	}
 
 	/**
-	 * Starts the background work. After a failure only the poll may start it, because failed writes would otherwise
-	 * retrigger it in a tight loop.
+	 * Requests a pass of background work. After a failure, only the poll may start a new pass. Otherwise each failed
+	 * write, which notifies this class, would trigger the next attempt in a tight loop.
 	 */
 	#wake(isPoll = false): void {
-		if (this.#fail === undefined || this.#closing.signal.aborted) return;
+		const hasRunBeenCalled = this.#fail !== undefined;
+		if (!hasRunBeenCalled || this.#closing.signal.aborted) return;
+
 		if (this.#failures.size > 0 && !isPoll) {
 			this.#publish();
 			return;
@@ -205,27 +239,34 @@ class BalancerCertificates implements Certificates {
 		});
 	}
 
+	/** Runs passes of background work until no more are requested, or one of them fails. */
 	async #work(): Promise<void> {
 		const { clock } = this.#deps;
 		const { signal } = this.#closing;
 
 		do {
+			// Yield to the event loop, so that several requests in a row are handled by one pass.
 			await pause(0, clock, signal);
 			this.#isDue = false;
+
 			await this.#attempt("secret", () => this.#findSecret());
-			for (const source of this.#wanted === undefined ? [] : [this.#local, this.#acme]) {
-				await this.#attempt(source, () => source.work(this.#sharing));
-			}
+			const sources = this.#wanted === undefined ? [] : [this.#local, this.#acme];
+			for (const source of sources) await this.#attempt(source, () => source.work(this.#sharing));
+
 			this.#publish();
 		} while (this.#isDue && this.#failures.size === 0 && !signal.aborted);
+
 		this.#working = undefined;
 	}
 
+	/** Loads the secret that encrypts the shared private keys, unless the one in memory still matches the KV store. */
 	async #findSecret(): Promise<void> {
 		const records = this.#store;
-		if (this.#settings.waitsForHosts && !this.#wanted?.size && !this.#settings.acme?.wildcards?.length) return;
+		const needsCertificates = Boolean(this.#wanted?.size || this.#settings.acme?.wildcards?.length);
+		if (this.#settings.waitsForHosts && !needsCertificates) return;
 		if (!records.isRead || this.#sharing?.secret.fits(records) === true) return;
 
+		// Clear it first, so that an outdated secret is not used if loading the new one fails.
 		this.#sharing = undefined;
 		this.#sharing = {
 			records,
@@ -234,6 +275,10 @@ class BalancerCertificates implements Certificates {
 		};
 	}
 
+	/**
+	 * Runs one step of the background work and records its outcome. An error is logged only if it differs from the step's
+	 * previous error.
+	 */
 	async #attempt(part: Source | "secret", work: () => Promise<void>): Promise<void> {
 		if (this.#closing.signal.aborted) return;
 
@@ -247,4 +292,17 @@ class BalancerCertificates implements Certificates {
 			this.#failures.set(part, message);
 		}
 	}
+}
+
+/**
+ * Picks a certificate for a host that has no valid one, because an expired certificate is better than none. The
+ * returned problem says why that certificate is invalid.
+ */
+function chooseFallback(fromSource: Finding, userPair: UserPair | undefined, nowMs: number): Finding {
+	const certificate = fromSource.certificate ?? userPair?.certificate;
+	const name = certificate === userPair?.certificate ? userPair?.path : "its certificate";
+
+	const hasExpired = certificate !== undefined && certificate.notAfterMs <= nowMs;
+	if (hasExpired) return { certificate, problem: `${name} expired on ${formatUtcTime(certificate.notAfterMs)}` };
+	return { certificate, problem: userPair && `${name} is not valid before ${formatUtcTime(userPair.notBeforeMs)}` };
 }

@@ -7,8 +7,9 @@ import type { Logger } from "../../../lib/log/index.ts";
 import { abandonedFileTarget, makeDirs, writeFileAtomic } from "../../../lib/node/index.ts";
 import type { HostCertificate } from "./types.ts";
 
-/** A private key that all balancers use, together with its certificate or thumbprint. */
+/** A private key that all balancers share: the key of the local CA or of the ACME account. */
 export interface SharedKey {
+	/** The certificate of the local CA, or the thumbprint of the ACME account. */
 	readonly publicPart: string;
 	readonly privateKey: string;
 }
@@ -17,6 +18,7 @@ export interface SharedKey {
 export interface OrderedCertificate extends HostCertificate {
 	/** The hash of `pem`. */
 	readonly id: string;
+	/** Identifies the CA that issued it, by the hash of its ACME directory URL. */
 	readonly authority: string;
 	readonly notBeforeMs: number;
 }
@@ -25,7 +27,10 @@ export function shortHash(text: string): string {
 	return createHash("sha256").update(text).digest("hex").slice(0, 16);
 }
 
-/** Keeps values in memory and in a directory, so that a balancer has them even if it starts while the agent is down. */
+/**
+ * Keeps this balancer's own copies of values from the KV store, in memory and as one JSON file each. The balancer
+ * therefore has them even if it starts while the agent is down.
+ */
 export class Copies<Value extends object> {
 	readonly #dir: string;
 	readonly #log: Logger;
@@ -44,12 +49,14 @@ export class Copies<Value extends object> {
 		return this.#values;
 	}
 
+	/** Reads all files into memory. Damaged files are logged and skipped. */
 	async load(): Promise<void> {
 		makeDirs(this.#dir, 0o700);
 
 		for (const file of await readdir(this.#dir)) {
 			const path = join(this.#dir, file);
 			try {
+				// Delete temporary files that an interrupted write has left behind.
 				if (abandonedFileTarget(file) !== undefined) await rm(path);
 				if (!file.endsWith(".json")) continue;
 
@@ -64,8 +71,10 @@ export class Copies<Value extends object> {
 
 	/** Sets or removes a value. A disk error is logged, and the change still takes effect in memory. */
 	async set(name: string, value: Value | undefined): Promise<void> {
-		// File names are limited to 255 bytes, and a host name can be just as long.
-		const path = join(this.#dir, `${name.length > 200 ? shortHash(name) : name.replace("*", "+")}.json`);
+		// File names are limited to 255 bytes, and a host name can be just as long, so long names are hashed.
+		const fileName = name.length > 200 ? shortHash(name) : name.replace("*", "+");
+		const path = join(this.#dir, `${fileName}.json`);
+
 		try {
 			const text = JSON.stringify({ name, value, hash: shortHash(JSON.stringify([name, value])) });
 			await (value === undefined ? rm(path, { force: true }) : writeFileAtomic(path, text, { mode: 0o600 }));

@@ -4,8 +4,9 @@ import { storeKeys } from "./store-keys.ts";
 import type { CertificateState } from "./types.ts";
 
 /**
- * The prefix of the tokens that balancers use to test a host. A CA chooses its own tokens at random, so a response to
- * one of ours proves nothing to it.
+ * The prefix of the fake HTTP-01 tokens with which a balancer checks that requests for a host reach a balancer. Always
+ * responding to these tokens is safe: a CA chooses its tokens at random, so the responses cannot be used to pass a real
+ * challenge.
  */
 export const hostCheckPrefix = "disco-host-check-";
 
@@ -18,8 +19,8 @@ export function pendingTokens(records: Records): ReadonlyMap<string, readonly st
 		const { order } = parseHostRecord(records.get(key));
 		if (order === undefined || order.challenge === "dns-01") continue;
 
-		// Balancers up to 0.4.0 do not store their tokens. The empty prefix matches every token until such an order is
-		// finished.
+		// Balancers up to version 0.4.0 do not store the tokens of their orders. Tokens are matched as prefixes, so the
+		// empty string makes this balancer respond to every token until such an order is finished.
 		const { tokens = [""] } = order;
 		const [host = ""] = key.slice(storeKeys.hosts.length).split("/");
 		if (tokens.length > 0) byHost.set(host, [...(byHost.get(host) ?? []), ...tokens]);
@@ -29,8 +30,8 @@ export function pendingTokens(records: Records): ReadonlyMap<string, readonly st
 }
 
 /**
- * Returns the prefixes of the HTTP-01 tokens that the balancer responds to for a host. Other tokens belong to the
- * host's routes.
+ * Returns the prefixes of the HTTP-01 tokens that the balancer itself responds to for a host. Requests for other tokens
+ * are passed to the host's routes, because an application may order its own certificates.
  */
 export function ownTokenPrefixes({ tokens }: CertificateState, host: string): readonly string[] {
 	return [hostCheckPrefix, ...(tokens?.get(host) ?? [])];

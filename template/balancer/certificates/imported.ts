@@ -9,23 +9,32 @@ import type { Store } from "./store.ts";
 import { storeKeys } from "./store-keys.ts";
 import type { HostCertificate } from "./types.ts";
 
-/** A certificate that another program has ordered. */
+/** A certificate that was ordered by another program, such as Traefik, and then imported. */
 export interface ImportedCertificate extends HostCertificate {
 	readonly names: readonly string[];
 	/** When the hosts that it covers start ordering their own certificates. */
 	readonly renewAtMs: number;
-	/** Identifies the store that listed it. The ID changes if the agent loses its data. */
+	/**
+	 * Identifies the KV store's data set in which this certificate was last listed. The ID changes if the agent loses its
+	 * data, which lets us tell a lost certificate (keep the copy) from a deleted one (drop the copy).
+	 */
 	readonly storeId?: string;
 }
 
-/** How long an expired certificate is kept, because it is better than none. */
+/** How long a certificate is kept after it has expired, because an expired certificate is better than none. */
 const graceMs = 30 * 86_400_000;
-/** How often to check for deleted certificate keys, which are not watched. */
+/**
+ * How often to check whether the KV keys of imported certificates were deleted. They are outside the watched prefix, so
+ * they must be polled.
+ */
 const compareMs = 10_000;
 /** Older versions of Consul allow only 64 operations in a transaction. */
 const removalsMax = 50;
 
-/** Builds an `ImportedCertificate` from a PEM text that `checkedPem` returned. */
+/**
+ * Parses a PEM text that `checkedPem` has validated. The certificate is due for renewal after two thirds of its
+ * lifetime.
+ */
 export function importedCertificate(pem: string): ImportedCertificate {
 	const leaf = new X509Certificate(pem);
 	const [notBeforeMs, notAfterMs] = [Date.parse(leaf.validFrom), Date.parse(leaf.validTo)];
@@ -38,13 +47,16 @@ export function importedCertificate(pem: string): ImportedCertificate {
 	};
 }
 
-/** Follows the certificates that `disco routes import` has stored. */
+/**
+ * Keeps local copies of the certificates that `disco routes import` has stored. In the KV store, each certificate has
+ * its own encrypted key, and one additional key, the import list, maps their IDs to their expiry times.
+ */
 export class ImportedCertificates {
 	readonly #copies: Copies<ImportedCertificate>;
 	readonly #store: Store;
 	readonly #log: Logger;
 	#byName = new Map<string, ImportedCertificate>();
-	/** The last import list whose certificates were all read. */
+	/** The version of the import list that was last processed completely. */
 	#list: object | undefined;
 	#comparedMs = 0;
 
@@ -65,17 +77,26 @@ export class ImportedCertificates {
 		return (wildcard?.notAfterMs ?? 0) > (exact?.notAfterMs ?? 0) ? wildcard : exact;
 	}
 
-	/** Fetches new certificates, and drops expired and deleted ones. Returns whether the list has changed. */
+	/**
+	 * Fetches new certificates, and drops expired and deleted ones. Returns true if the import list has changed or a
+	 * certificate was deleted.
+	 */
 	async update(secret: Secret, nowMs: number): Promise<boolean> {
 		await this.#removeExpired(nowMs - graceMs);
+
 		const list = this.#store.get(storeKeys.imports);
 		const isNew = list !== this.#list;
-		if (!isNew && (this.#byName.size === 0 || Math.abs(nowMs - this.#comparedMs) < compareMs)) return false;
+		const isDeletionCheckDue = this.#byName.size > 0 && Math.abs(nowMs - this.#comparedMs) >= compareMs;
+		if (!isNew && !isDeletionCheckDue) return false;
 
 		const keys = new Set(await this.#store.list(storeKeys.imported("")));
 		const ids = new Set(Object.keys(list ?? {}).filter((id) => keys.has(storeKeys.imported(id))));
-		// Read the store ID last, so that data that the agent loses in the meantime is not treated as deleted.
-		const storeId = asString(parseObject((await this.#store.text(storeKeys.secretCheck)) ?? "")["sealed"]);
+
+		// The encrypted check value is different each time it is created, so it serves as the store's ID. Read it last: if
+		// the agent has lost its data since the keys were listed, the ID has changed too, and the missing keys are not
+		// mistaken for deleted ones.
+		const secretCheck = parseObject((await this.#store.text(storeKeys.secretCheck)) ?? "");
+		const storeId = asString(secretCheck["sealed"]);
 		if (storeId === undefined) return false;
 
 		for (const id of ids) {
@@ -102,6 +123,7 @@ export class ImportedCertificates {
 		return undefined;
 	}
 
+	/** Deletes the certificates that expired before `beforeMs`, both from the local copies and from the KV store. */
 	async #removeExpired(beforeMs: number): Promise<void> {
 		const expiredCopies = [...this.#copies.entries()].filter(([, { notAfterMs }]) => notAfterMs < beforeMs);
 		for (const [id] of expiredCopies) await this.#copies.set(id, undefined);
@@ -123,6 +145,7 @@ export class ImportedCertificates {
 	}
 
 	#rebuildIndex(): void {
+		// Later entries overwrite earlier ones, so each name ends up with the certificate that expires last.
 		const all = [...this.#copies.entries()].map(([, each]) => each).sort((a, b) => a.notAfterMs - b.notAfterMs);
 		this.#byName = new Map(all.flatMap((each) => each.names.map((name) => [name, each] as const)));
 	}

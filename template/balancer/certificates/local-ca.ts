@@ -13,11 +13,15 @@ const dayMs = 86_400_000;
 const caDays = 3_650;
 const hostDays = 30;
 
-/** Describes the local CA's key. The CA can sign only for local names, so trusting it endangers no other site. */
+/**
+ * Describes how the local CA's key is stored, created and replaced. The CA can sign only for local names, so trusting
+ * it endangers no other site.
+ */
 export function localCaKind(clock: Clock): KeyKind {
 	return {
 		key: storeKeys.localAuthority,
 		publishedAt: routeKeys.localAuthority,
+		// Replace the CA as soon as a newly issued certificate would outlive it.
 		isExpired: (certificate) => Date.parse(new X509Certificate(certificate).validTo) < clock.nowMs() + hostDays * dayMs,
 		create() {
 			const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
@@ -35,8 +39,8 @@ export function localCaKind(clock: Clock): KeyKind {
 }
 
 /**
- * Issues certificates for local names. They are kept only in memory and share one key, because signing again is faster
- * than reading a file.
+ * Issues certificates for local names. The certificates are kept only in memory, because signing a new one is faster
+ * than reading a file. They all share one private key.
  */
 export class LocalCa {
 	readonly certificate: string;
@@ -55,7 +59,7 @@ export class LocalCa {
 	issue(host: string, nowMs: number): HostCertificate {
 		const content = {
 			issuer: this.#issuer,
-			// A common name is limited to 64 characters. Clients ignore it, so it can be left out.
+			// A common name is limited to 64 characters. Clients ignore it anyway, so longer hosts get a subject without one.
 			subject: [host.length > 64 ? (["O", "disco"] as const) : (["CN", host] as const)],
 			publicKey: this.#hostKey.publicKey,
 			days: hostDays,

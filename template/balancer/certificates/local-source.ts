@@ -9,8 +9,8 @@ import { storeKeys } from "./store-keys.ts";
 import type { CertificateDependencies, HostCertificate } from "./types.ts";
 
 /**
- * Maximum number of certificates signed synchronously in one turn of the event loop. The rest are signed in time
- * slices, so that a thousand new hosts do not block the loop.
+ * The most certificates that `acquire` signs synchronously in one iteration of the event loop. The background work
+ * signs the rest in time slices, so that a thousand new hosts do not block the loop.
  */
 const immediateMax = 50;
 
@@ -18,6 +18,7 @@ const immediateMax = 50;
 export class LocalSource implements Source {
 	readonly #keys: Copies<SharedKey>;
 	readonly #deps: CertificateDependencies;
+	/** The certificate of each acquired host; undefined until one has been issued. */
 	readonly #hosts = new Map<string, HostCertificate | undefined>();
 	/** Hosts whose certificate was issued by a previous CA. */
 	readonly #outdated = new Set<string>();
@@ -29,7 +30,7 @@ export class LocalSource implements Source {
 		this.#deps = deps;
 	}
 
-	/** Loads the CA from disk, if it exists. */
+	/** Loads the CA from this balancer's copy of its key, unless no copy exists or that CA is already loaded. */
 	async load(): Promise<void> {
 		const key = this.#keys.get(basename(storeKeys.localAuthority));
 		if (key === undefined || key.publicPart === this.#ca?.certificate) return;
@@ -41,11 +42,15 @@ export class LocalSource implements Source {
 
 	take(host: string, nowMs: number): Finding {
 		if (!this.#hosts.has(host)) {
-			if (this.#immediateCount++ === 0)
+			// The first new host in this iteration of the event loop schedules the reset of the counter.
+			if (this.#immediateCount === 0)
 				this.#deps.clock.after(0, () => {
 					this.#immediateCount = 0;
 				});
-			this.#hosts.set(host, this.#immediateCount <= immediateMax ? this.#ca?.issue(host, nowMs) : undefined);
+			this.#immediateCount++;
+
+			const maySignNow = this.#immediateCount <= immediateMax;
+			this.#hosts.set(host, maySignNow ? this.#ca?.issue(host, nowMs) : undefined);
 		}
 
 		const certificate = this.#hosts.get(host);
@@ -59,8 +64,11 @@ export class LocalSource implements Source {
 
 	async work(sharing: KeySharing | undefined): Promise<void> {
 		if (this.#hosts.size === 0) return;
+
+		// Issue with the CA that is already loaded, which works even while the agent is down.
 		await inSlices(this.#issue(), this.#deps.clock);
 
+		// Then create or fetch the shared CA. If it differs from the loaded one, all certificates are issued again.
 		if (sharing === undefined) return;
 		const { localCaKind } = await import("./local-ca.ts");
 		await ensureSharedKey(localCaKind(this.#deps.clock), sharing);
@@ -68,13 +76,17 @@ export class LocalSource implements Source {
 		await inSlices(this.#issue(), this.#deps.clock);
 	}
 
+	// Issues a certificate for each host whose certificate is missing, due for renewal, or from a previous CA.
 	*#issue(): Steps<void> {
 		const ca = this.#ca;
 		if (ca === undefined) return;
 
 		const nowMs = this.#deps.clock.nowMs();
 		for (const [host, certificate] of this.#hosts) {
-			if (!this.#outdated.delete(host) && certificate !== undefined && !ca.isDue(certificate, nowMs)) continue;
+			const isFromPreviousCa = this.#outdated.delete(host);
+			const needsCertificate = isFromPreviousCa || certificate === undefined || ca.isDue(certificate, nowMs);
+			if (!needsCertificate) continue;
+
 			this.#hosts.set(host, ca.issue(host, nowMs));
 			yield;
 		}

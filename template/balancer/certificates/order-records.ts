@@ -1,20 +1,23 @@
 import { asList, asNumber, asObject, asString, type JsonObject } from "../../../lib/json/json-object.ts";
 import type { OrderedCertificate } from "./copies.ts";
 
-/** Describes a stored certificate. */
+/** The metadata of a certificate in the KV store. The certificate itself is encrypted under a separate key. */
 export interface StoredCertificate {
+	/** The hash of the certificate's PEM text. */
 	readonly id: string;
 	readonly notBeforeMs: number;
 	readonly notAfterMs: number;
 	readonly renewAtMs: number;
-	/** The certificate's ID for ACME renewal information (ARI), and when to request that information. */
+	/** The certificate's ID for ACME Renewal Information (ARI, RFC 9773). */
 	readonly renewalId?: string | undefined;
+	/** When to next fetch the renewal information from the CA. */
 	readonly askAtMs?: number | undefined;
 }
 
 /** An order that the CA has accepted. It is stored so that another balancer can finish it. */
 export interface OpenOrder {
 	readonly url: string;
+	/** The encrypted private key for the new certificate. */
 	readonly sealedKey: string;
 	/** Absent in orders from version 0.3.0. */
 	readonly challenge?: "dns-01" | "http-01" | undefined;
@@ -28,41 +31,48 @@ export interface OpenOrder {
 export interface HostRecord {
 	readonly certificate?: StoredCertificate | undefined;
 	readonly order?: OpenOrder | undefined;
-	/** Why the host fails the check that precedes an order. */
+	/**
+	 * Why the host fails the reachability check, which verifies before an order that HTTP requests for the host reach a
+	 * balancer.
+	 */
 	readonly checkProblem?: string | undefined;
 	/** Why the challenge's DNS records cannot be published. Nothing is ordered while this is set. */
 	readonly dnsProblem?: string | undefined;
-	/** When to order even though the check fails, and how many such orders were placed. */
+	/** When to place an order even though the reachability check keeps failing. */
 	readonly uncheckedAtMs?: number | undefined;
+	/** The number of orders that were placed despite a failing check. */
 	readonly uncheckedOrders?: number | undefined;
+	/** Why the last order failed, or why the open order is not finished yet. */
 	readonly orderProblem?: string | undefined;
-	/** The number of orders that failed after a successful check, and the earliest time of the next order. */
+	/** The number of orders that failed even though the check had passed. */
 	readonly failures?: number | undefined;
+	/** The earliest time of the next order after a failure. */
 	readonly retryAtMs?: number | undefined;
 	/** The times of the most recent orders that produced no certificate. */
 	readonly failedMs?: readonly number[] | undefined;
-	/** The state of the rate-limit bucket for certificates with this name (see order-limits.ts). */
+	/** When the rate-limit bucket for certificates with this name will be full again (see order-limits.ts). */
 	readonly issuedFullAtMs?: number | undefined;
 }
 
-/** The state of the account at one CA. */
+/** The rate-limit and outage state of the account at one CA, which applies to all hosts. */
 export interface Limits {
-	/**
-	 * The state of the rate-limit buckets for orders, and for new certificates by registered domain (see
-	 * order-limits.ts).
-	 */
+	/** When the rate-limit bucket for orders will be full again (see order-limits.ts). */
 	readonly ordersFullAtMs?: number | undefined;
+	/** For each registered domain, when its bucket for new certificates will be full again. */
 	readonly domainsFullAtMs?: JsonObject | undefined;
 	/** No request is sent before this time, because the CA is down or has asked us to wait. */
 	readonly pausedUntilMs?: number | undefined;
+	/** The number of consecutive pauses, which determines the length of the next one. */
 	readonly pauses?: number | undefined;
+	/** The error that caused the last pause. */
 	readonly problem?: string | undefined;
 }
 
 const hostRecords = new WeakMap<JsonObject, HostRecord>();
 
 /**
- * Parses a host record. Fields of the wrong type are treated as missing, because operators can write these keys too.
+ * Parses a host record, and caches the result. Fields of the wrong type are treated as missing, because operators can
+ * edit these KV keys by hand.
  */
 export function parseHostRecord(stored: JsonObject | undefined): HostRecord {
 	if (stored === undefined) return {};
@@ -133,8 +143,8 @@ export function parseOrderLimits(stored: JsonObject = {}): Limits {
 }
 
 /**
- * Returns whether a balancer's copy is newer than the stored certificate. This happens after the agent has lost its
- * data or restored a snapshot.
+ * Returns whether a balancer's local copy is from this CA and is newer than the certificate in the KV store, if there
+ * is one. This happens after the agent has lost its data or restored a snapshot.
  */
 export function isNewerThan(
 	copy: OrderedCertificate | undefined,

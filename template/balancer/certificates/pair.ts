@@ -6,8 +6,8 @@ import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 const pemBytesMax = 14_000;
 
 /**
- * Returns a chain and its key as one PEM text. Throws if a balancer could not load it, because that failure would
- * affect all other hosts too.
+ * Joins a certificate chain and its private key into one PEM text. Throws if HAProxy or nginx could not load the pair,
+ * because one bad certificate would make the proxy reject its whole configuration.
  */
 export function checkedPem(chain: readonly X509Certificate[], key: KeyObject): string {
 	const pem = formatPemPair(chain, key);
@@ -16,7 +16,10 @@ export function checkedPem(chain: readonly X509Certificate[], key: KeyObject): s
 	return pem;
 }
 
-/** Like `checkedPem`, but without the OpenSSL check. The caller must pass the result to `opensslRejection`. */
+/**
+ * Like `checkedPem`, but skips the slow OpenSSL check. The caller must pass the result to `opensslRejection`, which can
+ * check many pairs together.
+ */
 export function formatPemPair(chain: readonly X509Certificate[], key: KeyObject): string {
 	if (chain[0]?.checkPrivateKey(key) !== true) throw unusable("its private key does not match");
 
@@ -25,10 +28,10 @@ export function formatPemPair(chain: readonly X509Certificate[], key: KeyObject)
 	return pem;
 }
 
-/** Loads the chains of these pairs into one TLS context. If OpenSSL rejects one of them, returns the reason. */
+/** Checks PEM pairs by loading their chains into one TLS context. Returns the reason if OpenSSL rejects one of them. */
 export function opensslRejection(pems: readonly string[]): string | undefined {
 	try {
-		// Debian and other systems run OpenSSL at this security level, which rejects SHA-1 and RSA keys shorter than 2,048
+		// Use security level 2, as Debian and other systems do. It rejects SHA-1 signatures and RSA keys shorter than 2,048
 		// bits.
 		createSecureContext({ cert: [...pems], ca: [], ciphers: "DEFAULT:@SECLEVEL=2" });
 		return undefined;

@@ -17,7 +17,7 @@ const pemBlock = /-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END \1-----/gs;
  * surrounding text.
  */
 export function parsePemFile(bytes: Buffer): PemFile {
-	// Only ASCII characters matter, so UTF-16 needs no decoder.
+	// PEM uses only ASCII characters, so removing the zero bytes is enough to decode UTF-16.
 	const text =
 		utf16Order(bytes) === undefined ? bytes.toString("latin1") : bytes.toString("latin1").replaceAll("\0", "");
 
@@ -26,6 +26,7 @@ export function parsePemFile(bytes: Buffer): PemFile {
 	let problem: string | undefined;
 	const blocks = [...text.matchAll(pemBlock)];
 	for (const [, label = "", body = ""] of blocks) {
+		// Rebuild the block without indentation and with plain line endings, so that OpenSSL can parse it.
 		const pem = `-----BEGIN ${label}-----\n${body.trim().split(/\s+/).join("\n")}\n-----END ${label}-----\n`;
 		try {
 			if (label.includes("ENCRYPTED") || body.includes("ENCRYPTED")) {
@@ -37,7 +38,9 @@ export function parsePemFile(bytes: Buffer): PemFile {
 		}
 	}
 
-	if (text.split("-----BEGIN ").length - 1 > blocks.length) problem ??= "it is incomplete: an -----END line is missing";
+	const beginLineCount = text.split("-----BEGIN ").length - 1;
+	if (beginLineCount > blocks.length) problem ??= "it is incomplete: an -----END line is missing";
+
 	if (blocks.length === 0 && problem === undefined) return parseDer(bytes);
 	return { certificates, keys, problem };
 }

@@ -1,4 +1,8 @@
-/** Marks certificates as due. The balancers then renew them as usual, within the rate limits. */
+/**
+ * Lets CLI commands request renewals. A request only marks certificates as due in the KV store. The balancers then
+ * renew them as usual, within the rate limits.
+ */
+
 import { wildcardForHost } from "../../../lib/routes/index.ts";
 import { parseHostRecord } from "./order-records.ts";
 import { Store } from "./store.ts";
@@ -9,13 +13,19 @@ import type { CertificateDependencies } from "./types.ts";
 export type CommandDependencies = Pick<CertificateDependencies, "client" | "clock" | "random">;
 
 export interface RequestedRenewals {
-	/** The subjects of the ordered certificates that are now due. */
+	/**
+	 * The subjects of the ordered certificates that are now due. A subject is a host, a wildcard, or a domain together
+	 * with its wildcard.
+	 */
 	readonly subjects: readonly string[];
-	/** Whether imported certificates may be affected. This cannot be known for sure, because their names are sealed. */
+	/**
+	 * Whether imported certificates may be affected. This cannot be known for sure, because they are stored encrypted,
+	 * including their names.
+	 */
 	readonly hasImports: boolean;
 }
 
-/** Creates a store of the shared records for use in a CLI command. It does not watch them. */
+/** Creates a `Store` for a CLI command, which reads and writes the balancers' KV records without watching them. */
 export function commandStore(deps: CommandDependencies): Store {
 	return new Store({ ...deps, onChange() {} }, new AbortController().signal);
 }
@@ -26,24 +36,30 @@ export async function renewHost(host: string, deps: CommandDependencies): Promis
 	const keys = await store.list(storeKeys.hosts);
 	const wildcard = wildcardForHost(host) ?? host;
 
+	// Prefer a certificate for the host itself or for its `-acme-wildcards` domain, and then one for a wildcard route.
 	for (const candidates of [[host, ...coveringDomainSubjects(host)], [wildcard]]) {
 		const matching = keys.filter((key) => candidates.includes(subjectFromKey(key)));
 		const subjects = await markDue(matching, store, { dropsOrders: false });
 		if (subjects.length > 0) return { subjects, hasImports: false };
 	}
 
+	// No ordered certificate covers the host, so it may be served with an imported one.
 	return { subjects: [], hasImports: await markImportsDue([host, wildcard], store) };
 }
 
 /**
- * Requests the renewal of all certificates. Also abandons open orders, because their keys were sealed with the previous
- * secret.
+ * Requests the renewal of all certificates after the secret has been rotated. Also abandons open orders, because their
+ * private keys were encrypted with the previous secret.
  */
 export async function renewAll(store: Store): Promise<RequestedRenewals> {
 	const subjects = await markDue(await store.list(storeKeys.hosts), store, { dropsOrders: true });
 	return { subjects, hasImports: await markImportsDue(["*"], store) };
 }
 
+/**
+ * Marks the certificates in these host records as due, and returns their subjects. `dropsOrders` also abandons open
+ * orders.
+ */
 async function markDue(
 	keys: readonly string[],
 	store: Store,
@@ -55,7 +71,10 @@ async function markDue(
 		await store.update([key], () => {
 			const record = parseHostRecord(store.get(key));
 			const order = dropsOrders ? undefined : record.order;
-			if (record.certificate === undefined) return order === record.order ? undefined : { [key]: { ...record, order } };
+			if (record.certificate === undefined) {
+				// There is nothing to renew, so write the record only if its order was dropped.
+				return order === record.order ? undefined : { [key]: { ...record, order } };
+			}
 
 			subjects.add(subjectFromKey(key));
 			return { [key]: { ...record, order, certificate: { ...record.certificate, renewAtMs: 0 } } };
@@ -65,6 +84,10 @@ async function markDue(
 	return [...subjects];
 }
 
+/**
+ * Makes these names order their own certificates instead of using imported ones; `*` means all names. Returns false,
+ * and writes nothing, if no certificates were imported.
+ */
 function markImportsDue(names: readonly string[], store: Store): Promise<boolean> {
 	const { imports, dueImports } = storeKeys;
 	const due = Object.fromEntries(names.map((name) => [name, true]));
@@ -75,6 +98,7 @@ function markImportsDue(names: readonly string[], store: Store): Promise<boolean
 	);
 }
 
+/** Extracts the subject from a KV key of the form `.../hosts/SUBJECT/CA_HASH`. */
 function subjectFromKey(key: string): string {
 	return key.slice(storeKeys.hosts.length, key.lastIndexOf("/"));
 }

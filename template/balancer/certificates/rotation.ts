@@ -21,18 +21,22 @@ export interface RotationOptions extends CommandDependencies {
 }
 
 export interface Rotation extends RequestedRenewals {
+	/** Whether a local CA existed. It has been replaced, so clients must trust the new one. */
 	readonly hasLocalCa: boolean;
 }
 
 type Opener = Pick<Secret, "open">;
 
-/** Each retired key costs one request before a balancer can start ordering. */
+/**
+ * The most previous ACME account keys that are kept. Each one costs a request to the CA before a balancer can start
+ * ordering.
+ */
 const retiredKeysMax = 4;
 
 /**
- * Replaces the balancers' secret and every key that was sealed with it. Sites keep their certificates until the new
- * ones arrive. The previous secrets are kept in a file until the end, so that an interrupted rotation can be rerun.
- * Errors: `ROUTES_SECRET`, `CERTIFICATE_STORE`, or any error from the client.
+ * Replaces the balancers' secret and every private key that was encrypted (sealed) with it. Sites keep their
+ * certificates until the new ones arrive. The previous secrets are kept in a journal file until the end, so that an
+ * interrupted rotation can be rerun. Errors: `ROUTES_SECRET`, `CERTIFICATE_STORE`, or any error from the client.
  */
 export async function rotateRouteKeys(options: RotationOptions): Promise<Rotation> {
 	const { keyFile, force, random } = options;
@@ -46,7 +50,8 @@ export async function rotateRouteKeys(options: RotationOptions): Promise<Rotatio
 		open: (...args) => secrets.map((each) => each.open(...args)).find((text) => text !== undefined),
 	};
 
-	// Write the same value back to verify that the token has write permission, before any key file is changed.
+	// Before changing any key file, verify that the ACL token has write permission, by writing the check value back
+	// unchanged. The result also shows whether the KV store has any encrypted data yet.
 	const isSealed = await store.update(
 		[secretCheck],
 		() => store.get(secretCheck) && { [secretCheck]: store.get(secretCheck) },
@@ -71,6 +76,7 @@ export async function rotateRouteKeys(options: RotationOptions): Promise<Rotatio
 	return { ...renewals, hasLocalCa: store.get(localAuthority) !== undefined };
 }
 
+/** Returns the current secret and any secrets that an interrupted rotation has left in the journal, in base64. */
 async function readPreviousKeys(keyFile: string, journal: string): Promise<readonly string[]> {
 	const key = await readKey(keyFile);
 	if (key === undefined) throw new DiscoError("ROUTES_SECRET", `the key file ${keyFile} is missing`);
@@ -79,7 +85,10 @@ async function readPreviousKeys(keyFile: string, journal: string): Promise<reado
 	return [...new Set([Buffer.from(key).toString("base64"), ...interrupted])];
 }
 
-/** Reseals the current certificates, so that a machine that joins before the renewals finish can serve them. */
+/**
+ * Re-encrypts the current certificates with the new secret, so that a machine that joins before the renewals finish can
+ * serve them.
+ */
 async function resealCertificates(
 	store: Store,
 	previous: Opener,
@@ -91,7 +100,8 @@ async function resealCertificates(
 	for (const key of keys) {
 		const { value: pair } = await client.kv.get(key);
 		const pem = pair && previous.open(kvText(pair), key);
-		// Skip a certificate that cannot be decrypted or is being changed right now; its renewal will replace it.
+		// A certificate that cannot be decrypted is skipped, and so is one whose check-and-set fails because it has just
+		// changed. Its renewal will replace it.
 		if (pair === undefined || pem === undefined) continue;
 		await client.txn.kv([{ verb: "cas", key, value: next.seal(pem, key), index: pair.ModifyIndex }]);
 	}
@@ -115,8 +125,8 @@ async function replaceSharedKeys(
 }
 
 /**
- * Replaces the account key. The previous key is stored with the new one, because the CA needs its signature for the key
- * change.
+ * Returns the KV writes that replace the ACME account's key. The previous keys are stored next to the new one, because
+ * the CA accepts a key change only if it is signed with the account's previous key.
  */
 function accountChanges(store: Store, previous: Opener, next: Secret): Changes {
 	const { account } = storeKeys;

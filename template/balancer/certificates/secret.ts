@@ -11,8 +11,9 @@ export const secretBytes = 32;
 const nonceBytes = 12;
 
 /**
- * Seals (encrypts) private keys with AES-GCM. A sealed text can be opened only for the same `purpose`, so it cannot be
- * moved to another KV key.
+ * The secret that all balancers share. It seals (encrypts) private keys with AES-GCM before they go into the KV store.
+ * A sealed text can be opened (decrypted) only with the same `purpose`. Callers pass the KV key as the purpose, so a
+ * sealed text cannot be moved to another key.
  */
 export class Secret {
 	readonly #key: Uint8Array;
@@ -37,14 +38,19 @@ export class Secret {
 		return opened && Buffer.from(opened).toString();
 	}
 
-	/** Returns whether the shared records were sealed with this secret. */
+	/**
+	 * Returns whether this is the secret that the records in the KV store were sealed with, by trying to open their check
+	 * value.
+	 */
 	fits(records: Records): boolean {
 		return this.open(asString(records.get(storeKeys.secretCheck)?.["sealed"]), storeKeys.secretCheck) !== undefined;
 	}
 }
 
 /**
- * Returns the secret that all balancers share, and creates it if no balancer has done so yet. Error: `ROUTES_SECRET`.
+ * Loads the secret that all balancers share from the key file at `path`, and verifies it against the KV store. The
+ * first balancer creates the file, and stores the check value that later balancers compare with. Error:
+ * `ROUTES_SECRET`.
  */
 export async function sharedSecret(path: string, records: Records, random: Random): Promise<Secret> {
 	const { secretCheck } = storeKeys;

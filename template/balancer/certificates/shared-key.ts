@@ -5,23 +5,28 @@ import type { Copies, SharedKey } from "./copies.ts";
 import type { Secret } from "./secret.ts";
 import type { Changes, Records } from "./store.ts";
 
+/** Everything that is needed to read and write the private keys that all balancers share. */
 export interface KeySharing {
 	readonly records: Records;
 	readonly secret: Secret;
+	/** This balancer's decrypted copies on disk. */
 	readonly copies: Copies<SharedKey>;
 }
 
+/** Describes one of the shared private keys: that of the local CA, or that of the ACME account. */
 export interface KeyKind {
+	/** The KV key under which it is stored. */
 	readonly key: string;
-	/** An additional KV key under which the public part is published. */
+	/** An additional KV key under which only the public part (the certificate) is published. */
 	readonly publishedAt?: string;
 	create(): SharedKey;
 	isExpired?(publicPart: string): boolean;
 }
 
 /**
- * Returns a key that all balancers share. The first balancer that needs it creates it. If the agent has lost it, it is
- * restored from the copy on disk, so that clients do not have to trust a new CA. Error: `CERTIFICATE_STORE`.
+ * Returns a private key that all balancers share, and creates it if this is the first balancer to need it. If the agent
+ * has lost its data, the key is restored from this balancer's copy on disk, so that clients do not have to trust a new
+ * CA. Error: `CERTIFICATE_STORE`.
  */
 export async function ensureSharedKey(kind: KeyKind, { records, secret, copies }: KeySharing): Promise<SharedKey> {
 	const { key } = kind;
@@ -33,6 +38,7 @@ export async function ensureSharedKey(kind: KeyKind, { records, secret, copies }
 	if (!isUsable(storedPublicPart())) {
 		const replacement = copy !== undefined && isUsable(copy.publicPart) ? copy : kind.create();
 		const changes = sharedKeyChanges(kind, replacement, secret);
+		// `update` rereads the record, so check again in case another balancer has just stored a key.
 		await records.update([key], () => (isUsable(storedPublicPart()) ? undefined : changes));
 	}
 
@@ -46,7 +52,7 @@ export async function ensureSharedKey(kind: KeyKind, { records, secret, copies }
 	return opened;
 }
 
-/** Returns the writes that store a key. `fields` are added to its record. */
+/** Returns the KV writes that store a shared key, with its private part encrypted. `fields` are added to its record. */
 export function sharedKeyChanges(
 	{ key, publishedAt }: KeyKind,
 	{ publicPart, privateKey }: SharedKey,

@@ -7,14 +7,18 @@ export interface Finding {
 	readonly problem?: string | undefined;
 }
 
-/** A source of certificates that balancers share. */
+/** Obtains and renews certificates from one CA: disco's local CA, or an ACME CA. */
 export interface Source {
-	/** Returns what is available now, and obtains the rest in the background until `drop` is called. */
+	/**
+	 * Registers that a host needs a certificate, and returns what is available now. The source obtains and renews the
+	 * certificate in the background until `release` is called. Repeated calls for the same host are fine.
+	 */
 	take(host: string, nowMs: number): Finding;
+	/** Stops obtaining and renewing a certificate for a host. */
 	drop(host: string): void;
 	/**
-	 * Does any background work that is due. Calls never overlap. `sharing` is undefined while the shared records are
-	 * unusable.
+	 * Does any background work that is due. Calls never overlap. `sharing` is undefined until the KV records have been
+	 * read and the secret that decrypts them has been loaded.
 	 */
 	work(sharing: KeySharing | undefined): Promise<void>;
 }

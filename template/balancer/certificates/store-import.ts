@@ -12,19 +12,20 @@ import type { HostCertificate } from "./types.ts";
 export interface ImportOptions extends CommandDependencies {
 	/** The paths to search for the balancers' key file. */
 	readonly keyFiles: readonly string[];
-	/** Whether to only check that the key file can be used. */
+	/** If true, nothing is written; the import only checks that a key file can be used. */
 	readonly dry: boolean;
 }
 
 /**
- * Seals and stores certificates for all balancers. They do not fit into one transaction, so they are written one by
- * one, and take effect together when the import list is written. Errors: `ROUTES_SECRET`, `CERTIFICATE_STORE`, or any
- * error from the client.
+ * Encrypts imported certificates and writes them to the KV store for all balancers. They do not fit into one
+ * transaction, so they are written one by one, and take effect together when the list of their IDs is written. If that
+ * fails, they are deleted again. Errors: `ROUTES_SECRET`, `CERTIFICATE_STORE`, or any error from the client.
  */
 export async function storeImport(certificates: readonly HostCertificate[], options: ImportOptions): Promise<void> {
 	const { client, random, keyFiles, dry } = options;
 	const { imports, secretCheck } = storeKeys;
 	const store = commandStore(options);
+	/** An update without changes just rereads these keys. */
 
 	const refresh = () => store.update([secretCheck, imports], () => undefined);
 	await refresh();
@@ -42,7 +43,8 @@ export async function storeImport(certificates: readonly HostCertificate[], opti
 		await store.update([imports], () => ({ [imports]: { ...store.get(imports), ...written } }));
 	} catch (error) {
 		try {
-			// The list may have been written even though the response was lost.
+			// Roll back, but keep the certificates that are on the list: it may have been written even though the response
+			// was lost.
 			await refresh();
 			const unlisted = Object.keys(written).filter((id) => store.get(imports)?.[id] === undefined);
 			for (const id of unlisted) await client.kv.delete(storeKeys.imported(id));
@@ -54,6 +56,10 @@ export async function storeImport(certificates: readonly HostCertificate[], opti
 	}
 }
 
+/**
+ * Returns the first of these paths that holds the balancers' secret. If no secret exists yet, it may return a path at
+ * which to create one.
+ */
 async function chooseKeyFile(paths: readonly string[], store: Store, random: Random): Promise<string> {
 	const isFirst = store.get(storeKeys.secretCheck) === undefined;
 	const reasons: string[] = [];
@@ -68,7 +74,8 @@ async function chooseKeyFile(paths: readonly string[], store: Store, random: Ran
 		}
 	}
 
-	// The balancer in disco-all does not create a key file until it has a route.
+	// The balancer in the disco-all image does not create its key file until it has a route, so the import may have to
+	// create it.
 	const newPath = isFirst && reasons.length === 0 ? paths.find((path) => existsSync(dirname(path))) : undefined;
 	if (newPath !== undefined) return newPath;
 
@@ -80,8 +87,8 @@ async function chooseKeyFile(paths: readonly string[], store: Store, random: Ran
 }
 
 /**
- * Opens the secret. A newly created key file is handed to the owner of its directory, because the balancer may not run
- * as root.
+ * Loads or creates the secret. If root creates the key file, the file is given to the owner of its directory, because
+ * the balancer may not run as root.
  */
 async function openSecret(path: string, store: Store, random: Random): Promise<Secret> {
 	const isNew = !existsSync(path);

@@ -2,29 +2,34 @@ import { routeKeys } from "../../../lib/routes/index.ts";
 
 const watched = `${routeKeys.state}tls/`;
 
-/** The KV keys through which balancers share certificates. `ca` is a hash of an ACME directory's URL. */
+/** The KV keys through which balancers share certificates. `caHash` is the hash of a CA's ACME directory URL. */
 export const storeKeys = {
 	/**
-	 * Every balancer watches this prefix. The certificates are stored outside it, so that a change does not resend all of
-	 * them.
+	 * Every balancer watches this prefix. The certificates themselves are stored outside it, because every change resends
+	 * all keys under the prefix.
 	 */
 	watched,
-	/** A sealed text that lets a balancer verify that it has the right secret. */
+	/** An encrypted value that lets a balancer verify that it has the right secret. */
 	secretCheck: `${watched}secret-check`,
+	/** The key and certificate of the local CA. */
 	localAuthority: `${watched}local-authority`,
+	/** The key of the ACME account. */
 	account: `${watched}account`,
+	/** The prefix of the host records, which hold the ordering state of each host. */
 	hosts: `${watched}hosts/`,
 	/** Maps the ID of each imported certificate to its expiry time. */
 	imports: `${watched}imports`,
 	/**
-	 * Lists the names that must order their own certificates even though the imported one is not due; `*` means all
-	 * names.
+	 * Lists the names that must order their own certificates now, even though their imported certificate is not due for
+	 * renewal; `*` means all names.
 	 */
 	dueImports: `${watched}due-imports`,
+	/** The prefix of the encrypted certificates that were ordered from an ACME CA. */
 	certificates: `${routeKeys.state}certificates/`,
 	imported: (id: string) => `${routeKeys.state}imported/${id}`,
-	/** Each key tracks a TXT record that may exist at the DNS provider. */
+	/** Each key under this prefix tracks a temporary DNS record that may still have to be removed at the provider. */
 	challenges: `${watched}challenges/`,
+	/** Only the balancer that holds this lock orders certificates. */
 	lock: `${routeKeys.state}lock`,
 	limits: (ca: string) => `${watched}limits/${ca}`,
 	host: (host: string, ca: string) => `${watched}hosts/${host}/${ca}`,

@@ -8,14 +8,15 @@ import type { CertificateDependencies } from "./types.ts";
 /** New values by key. Objects are stored as JSON, and undefined deletes a key. */
 export type Changes = Readonly<Record<string, object | string | undefined>>;
 
-/** The records that balancers share. */
+/** The JSON records in the KV store through which balancers share their certificate state. */
 export interface Records {
 	/** Returns a record as it was last seen. A value that is not a JSON object is treated as an empty object. */
 	get(key: string): JsonObject | undefined;
 	keys(): Iterable<string>;
 	/**
-	 * Rereads these keys, calls `change`, and writes its result atomically. If another balancer changes one of the keys
-	 * in between, the whole update is retried. Returns whether anything was written.
+	 * Rereads these keys, calls `change`, and writes its result atomically; if it returns undefined, nothing is written.
+	 * If another balancer changes one of the keys in between, the whole update is retried. Returns whether anything was
+	 * written.
 	 */
 	update(keys: readonly string[], change: () => Changes | undefined): Promise<boolean>;
 }
@@ -33,9 +34,11 @@ export class Store implements Records {
 	readonly #signal: AbortSignal;
 	#entries = new Map<string, Entry>();
 	/**
-	 * Keys that were read or written during the current blocking query, whose response may have older values for them.
+	 * The keys that `update` has read or written since the current blocking query began. The query's response may be
+	 * older than our entries for them, and must not overwrite those.
 	 */
 	readonly #touched = new Set<string>();
+	/** The last update. Updates run one at a time, in order. */
 	#queue: Promise<unknown> = Promise.resolve();
 	#isRead = false;
 	#problem: string | undefined;
@@ -45,11 +48,15 @@ export class Store implements Records {
 		this.#signal = signal;
 	}
 
-	/** Whether the records have been loaded. Until then, a missing record may still exist. */
+	/**
+	 * Whether the records have been loaded from the agent. Until then, `get` returns undefined even for records that
+	 * exist.
+	 */
 	get isRead(): boolean {
 		return this.#isRead;
 	}
 
+	/** Why the records cannot be read from the agent at the moment. */
 	get problem(): string | undefined {
 		return this.#problem;
 	}
@@ -62,7 +69,7 @@ export class Store implements Records {
 		return this.#entries.keys();
 	}
 
-	/** Resolves after the signal has been aborted. */
+	/** Keeps the records up to date with blocking queries. Resolves after the signal has been aborted. */
 	async follow(signal: AbortSignal): Promise<void> {
 		const { client, clock, random, onChange } = this.#deps;
 
@@ -70,11 +77,13 @@ export class Store implements Records {
 			this.#touched.clear();
 			const response = await client.kv.list(storeKeys.watched, query);
 
-			// The agent may have lost its data during an outage, in which case it reuses the same indexes for different
-			// values.
+			// Entries are cached by their index. Clear them after an outage, because the agent may have lost its data, in
+			// which case it reuses the same indexes for different values.
 			if (this.#problem !== undefined) this.#entries.clear();
 			this.#problem = undefined;
-			if (this.#replaceEntries(response.value, response.index) || !this.#isRead) {
+
+			const hasChanged = this.#replaceEntries(response.value, response.index);
+			if (hasChanged || !this.#isRead) {
 				this.#isRead = true;
 				onChange();
 			}
@@ -90,13 +99,13 @@ export class Store implements Records {
 		for await (const _ of watch(read, { clock, random, signal, backoff: { maxMs: 5_000 }, onError }));
 	}
 
-	/** Returns the value of a key that is not watched. */
+	/** Fetches the value of a key from the agent, for keys outside the watched prefix. */
 	async text(key: string): Promise<string | undefined> {
 		const { value } = await this.#deps.client.kv.get(key, { signal: this.#signal });
 		return value && kvText(value);
 	}
 
-	/** Asks the leader for the keys under a prefix. */
+	/** Lists the keys under a prefix, with a consistent read from the leader. */
 	async list(prefix: string): Promise<readonly string[]> {
 		const { value } = await this.#deps.client.kv.keys(prefix, { signal: this.#signal, consistency: "consistent" });
 		return value;
@@ -138,9 +147,14 @@ export class Store implements Records {
 		}
 	}
 
+	/**
+	 * Builds the transaction operation for one change. Only watched keys use check-and-set, because only their indexes
+	 * are known.
+	 */
 	#toOperation(key: string, content: Changes[string]): TxnKvOperation {
 		const index = this.#entries.get(key)?.index ?? 0;
 		const isWatched = key.startsWith(storeKeys.watched);
+
 		if (content === undefined) return isWatched ? { verb: "delete-cas", key, index } : { verb: "delete", key };
 		const value = typeof content === "string" ? content : JSON.stringify(content);
 		return isWatched ? { verb: "cas", key, value, index } : { verb: "set", key, value };
@@ -152,6 +166,7 @@ export class Store implements Records {
 		else this.#entries.set(key, entry);
 	}
 
+	/** Parses a KV pair. An unchanged pair keeps its entry, so that callers can detect changes by identity. */
 	#toEntry(pair: KvPair): Entry {
 		const known = this.#entries.get(pair.Key);
 		return known?.index === pair.ModifyIndex ? known : { index: pair.ModifyIndex, value: parseObject(kvText(pair)) };

@@ -1,6 +1,7 @@
 /**
- * A subject is what one order requests: a host, a wildcard, or a domain together with its wildcard. The shared records
- * use it in place of a host name.
+ * A subject is what one order requests a certificate for: a host (`shop.example.com`), a wildcard (`*.example.com`), or
+ * a domain together with its wildcard (`example.com,*.example.com`), which is called a domain subject. The KV records
+ * and the ordering code use subjects wherever they take a `host`.
  */
 
 export function domainSubject(domain: string): string {
@@ -11,7 +12,7 @@ export function namesIn(subject: string): readonly string[] {
 	return subject.split(",");
 }
 
-/** Returns the domain subjects whose certificates would cover a host. */
+/** Returns the two domain subjects whose certificates would cover a host: that of its parent domain, and its own. */
 export function coveringDomainSubjects(host: string): readonly string[] {
 	return [host.slice(host.indexOf(".") + 1), host].map(domainSubject);
 }
@@ -20,7 +21,7 @@ export function hasWildcard(subject: string): boolean {
 	return subject.includes("*");
 }
 
-/** Returns the name of the challenge's TXT records. A domain and its wildcard share this name. */
+/** Returns the DNS name of the TXT records for a DNS-01 challenge. A domain and its wildcard share this name. */
 export function challengeName(subject: string): string {
 	return `_acme-challenge.${subject.replace(/^.*\*\./, "")}`;
 }

@@ -14,7 +14,7 @@ const certificatesMax = 5_000;
  * `IMPORT_INVALID`.
  */
 export function readTraefikStore(document: unknown, nowMs: number) {
-	// Traefik 1 has no resolvers, so its certificates are at the top level.
+	// Traefik 2 and later group certificates by resolver. Traefik 1 has no resolvers, so the top level is searched too.
 	const resolvers = [document, ...Object.values(asObject(document))];
 	const lists = resolvers
 		.map((each) => field(each, "certificates"))
@@ -37,7 +37,8 @@ export function readTraefikStore(document: unknown, nowMs: number) {
 			byPem.set(certificate.pem, certificate);
 		} catch (error) {
 			const name = asString(field(field(entry, "domain"), "main"));
-			leftOut.push(`certificate ${name === undefined ? index + 1 : `for ${quoteShort(name)}`}: ${errorMessage(error)}`);
+			const label = name === undefined ? index + 1 : `for ${quoteShort(name)}`;
+			leftOut.push(`certificate ${label}: ${errorMessage(error)}`);
 		}
 	}
 
@@ -52,7 +53,8 @@ function field(value: unknown, name: string): unknown {
 function parseCertificateEntry(entry: unknown, nowMs: number): ImportedCertificate {
 	const read = (name: string) => parsePemFile(Buffer.from(asString(field(entry, name)) ?? "", "base64"));
 	const { certificates: chain, problem } = read("certificate");
-	const [[leaf], [key]] = [chain, read("key").keys];
+	const [leaf] = chain;
+	const [key] = read("key").keys;
 	if (leaf === undefined || problem !== undefined) throw new Error("its chain is missing or damaged");
 	if (key === undefined) throw new Error("its private key is missing or damaged");
 

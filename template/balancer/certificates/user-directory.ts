@@ -17,7 +17,10 @@ const certificateExtension = /\.(?:pem|crt|cer|cert|key|ca-bundle|der|pfx|p12)$/
 
 type VersionedFile = PemFile & { readonly version: string };
 
-/** The certificates in the `-certificates` directory. */
+/**
+ * Provides the certificates in the user's `-certificates` directory. A "pair" is a certificate chain together with its
+ * matching private key.
+ */
 export class UserDirectory {
 	readonly #dir: string;
 	readonly #deps: Pick<CertificateDependencies, "clock" | "log">;
@@ -33,7 +36,10 @@ export class UserDirectory {
 		this.#deps = deps;
 	}
 
-	/** Why the directory or one of its files cannot be read. An unreadable file could belong to any host. */
+	/**
+	 * Why the directory or one of its files cannot be read. It is not tied to a host, because an unreadable file could
+	 * belong to any of them.
+	 */
 	get problem(): string | undefined {
 		return this.#problem ?? this.#fileProblem;
 	}
@@ -46,12 +52,16 @@ export class UserDirectory {
 		const { pairs, problems } = this.#found;
 		const wildcard = wildcardForHost(host) ?? "";
 		const candidates = [...(pairs.get(host) ?? []), ...(pairs.get(wildcard) ?? [])];
-		const pair = candidates.find((each) => each.notBeforeMs <= nowMs && nowMs < each.certificate.notAfterMs);
-		const problem = problems.get(host) ?? problems.get(wildcard);
+		const validPair = candidates.find((each) => each.notBeforeMs <= nowMs && nowMs < each.certificate.notAfterMs);
+		if (validPair === undefined) {
+			return { pair: candidates[0], problem: problems.get(host) ?? problems.get(wildcard) };
+		}
 
-		// An unusable file matters only if no usable one takes its place.
-		const isReplaced = pair !== undefined && !this.#retained.has(pair);
-		return { pair: pair ?? candidates[0], problem: isReplaced ? undefined : (problem ?? (pair && this.problem)) };
+		// Unusable files do not matter if the host has a valid pair in other files.
+		if (!this.#retained.has(validPair)) return { pair: validPair, problem: undefined };
+
+		// The pair's own files are broken. If they could not even be parsed, the problem is not listed under any host.
+		return { pair: validPair, problem: problems.get(host) ?? problems.get(wildcard) ?? this.problem };
 	}
 
 	/** Reads the files that have changed. If the directory cannot be read, its certificates are kept. */
@@ -79,7 +89,8 @@ export class UserDirectory {
 	}
 
 	/**
-	 * Reads synchronously, because for such small files the thread pool's overhead is several times the cost of the read.
+	 * Reads the files whose version has changed. The reads are synchronous, because for such small files the thread
+	 * pool's overhead is several times the cost of the read.
 	 */
 	*#readChanged(versions: ReadonlyMap<string, string>): Steps<Map<string, VersionedFile>> {
 		const files = new Map<string, VersionedFile>();
@@ -104,8 +115,8 @@ export class UserDirectory {
 	}
 
 	/**
-	 * Keeps the previous pair while its files are only half replaced, so that a renewal in two steps causes no
-	 * interruption.
+	 * Combines the result of a scan with the current pairs. A name keeps its previous pairs while their files are broken,
+	 * so that replacing the certificate and the key one after the other causes no interruption.
 	 */
 	#merge(next: UserPairs, files: ReadonlyMap<string, PemFile>): UserPairs {
 		const pairs = new Map(next.pairs);
@@ -127,13 +138,14 @@ export class UserDirectory {
 	}
 }
 
+/** Orders pairs by latest expiry, and then by longest chain. */
 function byPreference({ certificate: one }: UserPair, { certificate: other }: UserPair): number {
 	return other.notAfterMs - one.notAfterMs || other.pem.length - one.pem.length;
 }
 
 /**
- * Collects each file's path with a version string that changes with its content. Follows symlinks and skips hidden
- * names.
+ * Adds the path of each certificate file to `found.versions`, with a version string that changes whenever the file
+ * does. `found.entries` counts the directory entries seen so far. Follows symlinks and skips hidden names.
  */
 function* listFileVersions(
 	dir: string,
@@ -152,7 +164,8 @@ function* listFileVersions(
 				found.versions.set(path, `${stats.ino} ${stats.size} ${stats.ctimeMs}`);
 		} catch (error) {
 			if (errorCode(error) === undefined) throw error;
-			// Reading this path will fail in the same way, and will report the error as a problem of this one file.
+			// List the path anyway. Reading it will fail in the same way, which reports the error for this one file instead
+			// of failing the whole scan.
 			found.versions.set(path, errorMessage(error));
 		}
 

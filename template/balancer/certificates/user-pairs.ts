@@ -28,15 +28,22 @@ interface Candidate {
 }
 
 const chainLengthMax = 8;
-/** Creating a TLS context costs six times as much as loading a chain into it, so this many chains share one. */
+/**
+ * Creating a TLS context costs six times as much as loading a chain into it, so this many chains are checked with one
+ * context.
+ */
 const chainsPerCheck = 32;
-/** Exporting and checking are slow, so their results are cached for files that have not changed. */
+
+// Exporting keys and checking chains are slow, so the results are cached for files that have not changed.
 const publicKeys = new WeakMap<KeyObject | X509Certificate, string>();
 const pemCache = new WeakMap<X509Certificate, { readonly chain: string; readonly pem: string }>();
+/** For each leaf certificate, the PEM text (chain and key) that OpenSSL has accepted. */
 const accepted = new WeakMap<X509Certificate, string>();
 
 /**
- * Finds the key and the chain of each certificate. Keys are matched by their content, so the files may have any names.
+ * Finds the private key and the chain for each certificate in the user's files, which are passed by path. Keys are
+ * matched by their content, so the files may have any names. It yields regularly, so that the caller can spread the
+ * work over time slices.
  */
 export function* pairFiles(files: ReadonlyMap<string, PemFile>): Steps<UserPairs> {
 	const problems = new Map<string, string>();
@@ -45,6 +52,9 @@ export function* pairFiles(files: ReadonlyMap<string, PemFile>): Steps<UserPairs
 	};
 
 	const candidates = yield* findCandidates(files, reject);
+
+	// Have OpenSSL check the new candidates in batches. Only if a batch is rejected are its candidates checked one by
+	// one.
 	const unchecked = candidates.filter(({ leaf, pem }) => accepted.get(leaf) !== pem);
 	while (unchecked.length > 0) {
 		const batch = unchecked.splice(0, chainsPerCheck);
@@ -65,9 +75,11 @@ export function* pairFiles(files: ReadonlyMap<string, PemFile>): Steps<UserPairs
 		for (const name of certificateNames(leaf)) append(pairs, name, { path, notBeforeMs, certificate });
 		yield;
 	}
+
 	return { pairs, problems };
 }
 
+/** Pairs each certificate with its chain and key. Calls `reject` for the certificates for which that fails. */
 function* findCandidates(
 	files: ReadonlyMap<string, PemFile>,
 	reject: (path: string, leaf: X509Certificate, reason: string) => void,
@@ -91,6 +103,7 @@ function* findCandidates(
 
 	const candidates: Candidate[] = [];
 	for (const [path, { certificates, keys }] of files) {
+		// A file with several certificates contains its own chain. Otherwise, look for the issuers in the same directory.
 		const issuers = certificates.length > 1 ? certificates : (caCerts.get(dirname(path)) ?? []);
 		for (const leaf of certificates) {
 			if (certificateNames(leaf).length === 0) continue;
@@ -103,6 +116,7 @@ function* findCandidates(
 			yield;
 		}
 	}
+
 	return candidates;
 }
 
@@ -119,12 +133,17 @@ function* indexKeys(files: ReadonlyMap<string, PemFile>): Steps<ReadonlyMap<stri
 /** Returns the certificate and its issuers in order. The root is left out, because clients already have it. */
 function buildChain(leaf: X509Certificate, candidates: readonly X509Certificate[]): readonly X509Certificate[] {
 	const chain = [leaf];
-	for (let last = leaf; chain.length < chainLengthMax; chain.push(last)) {
+	let last = leaf;
+
+	while (chain.length < chainLengthMax) {
 		const child = last;
-		const issuer = candidates.find(
-			(each) => each.subject !== each.issuer && !chain.includes(each) && child.checkIssued(each),
-		);
+		const issuer = candidates.find((each) => {
+			const isRoot = each.subject === each.issuer;
+			return !isRoot && !chain.includes(each) && child.checkIssued(each);
+		});
 		if (issuer === undefined) break;
+
+		chain.push(issuer);
 		last = issuer;
 	}
 

@@ -25,9 +25,11 @@ import {
 /** The largest page size that Cloudflare allows when listing zones. */
 const zonesPageSize = 50;
 const recordsPageSize = 2_000;
-/** The only TTL that proxied records can have. */
+/** Cloudflare's value for an automatic TTL, which is the only TTL that proxied records can have. */
 const automaticTtl = 1;
+/** Cloudflare's error codes for adding a record that already exists. */
 const existsCodes = [81_057, 81_058];
+/** Cloudflare's error code for deleting a record that does not exist. */
 const goneCodes = [81_044];
 /** Cloudflare returns this code, with status 400, for a malformed credential. */
 const malformedCode = 6_003;
@@ -36,6 +38,7 @@ const rateLimitWindowMs = 5 * 60_000;
 /** How long we assume propagation takes, because Cloudflare does not report when all its locations have a record. */
 const propagationMs = 5_000;
 
+/** Creates the DNS provider for Cloudflare's API. */
 export function cloudflare(deps: ProviderDependencies): DnsProvider & HostProvider {
 	const { clock } = deps;
 	const zones = cachedBriefly(clock, async () =>
@@ -108,9 +111,9 @@ function toZoneEntry(item: JsonObject): ZoneEntry {
 }
 
 /**
- * Returns the records to create. Addresses are proxied if the host was proxied before, through its own records or a
- * wildcard, so that they do not reveal the machines. New records inherit the comment and tags of the records that they
- * replace or join.
+ * Returns the records to create, in the form that the API expects. New addresses go through Cloudflare's proxy if the
+ * host did before, through its own records or a wildcard, so that the machines' IP addresses stay hidden. New records
+ * inherit the comment and tags of the host's removed or existing records.
  */
 function recordsToCreate({ host, add, remove }: HostChange): readonly object[] {
 	const addresses = host.records.filter(isAddress);
@@ -166,7 +169,7 @@ async function callApi({ method, path, body, harmless = [] }: Call, deps: Provid
 
 	const { status } = reply;
 	const json = parseObject(reply.text);
-	// The response to a deletion may contain only `result`.
+	// The response to a deletion may contain only `result`, so a missing `success` field does not count as a failure.
 	if (status < 300 && json["success"] !== false && json["result"]) return json;
 
 	const errors = asList(json["errors"])
@@ -176,11 +179,11 @@ async function callApi({ method, path, body, harmless = [] }: Call, deps: Provid
 
 	const reasons = errors.map(({ message, code }) => `${asString(message)} (${asNumber(code)})`);
 	const text = `the API returned ${status}: ${reasons.join(", ") || "no result and no reason"}`;
-	if (status === 429)
-		throw new DnsError(
-			text,
-			parseRetryAfter(reply, clock.nowMs(), 12 * rateLimitWindowMs) ?? clock.nowMs() + rateLimitWindowMs,
-		);
+	if (status === 429) {
+		const retryAfterMsMax = 12 * rateLimitWindowMs;
+		const retryAtMs = parseRetryAfter(reply, clock.nowMs(), retryAfterMsMax) ?? clock.nowMs() + rateLimitWindowMs;
+		throw new DnsError(text, retryAtMs);
+	}
 	if (status >= 500) throw outageError(text, clock);
 	if (errors.some(({ code }) => code === malformedCode))
 		throw new DnsError(
@@ -191,6 +194,9 @@ async function callApi({ method, path, body, harmless = [] }: Call, deps: Provid
 	throw new DnsError(status === 401 || status === 403 ? text + advice : text);
 }
 
+/**
+ * Returns the authentication headers. Listing zones can use a separate token, and the global API key is the fallback.
+ */
 function authHeaders(isForZones: boolean, { variables }: ProviderDependencies): Readonly<Record<string, string>> {
 	const secret = (name: string) => variables.secret(`CLOUDFLARE_${name}`, `CF_${name}`);
 	const token = (isForZones ? secret("ZONE_API_TOKEN") : undefined) ?? secret("DNS_API_TOKEN");

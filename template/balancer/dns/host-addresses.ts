@@ -11,8 +11,9 @@ export interface AddressSources {
 const addressesMax = 8;
 
 /**
- * Returns the addresses of a host, or a string that explains why it has none. It avoids the system's lookup, because a
- * few names that time out would tie up the thread pool that also writes files.
+ * Returns the addresses of a host from the hosts file or DNS, or a string that explains why it has none. It avoids
+ * `dns.lookup`, because a few names that time out would tie up Node's thread pool, which is also needed for writing
+ * files.
  */
 export async function resolveHostAddresses(
 	host: string,
@@ -23,9 +24,11 @@ export async function resolveHostAddresses(
 	const listed = lines
 		.filter((line) => line.includes(host))
 		.map((line) => line.replace(/#.*/s, "").trim().split(/\s+/))
-		.flatMap(([address = "", ...names]) =>
-			isIP(address) !== 0 && !address.includes("%") && names.includes(host) ? address : [],
-		);
+		.flatMap(([address = "", ...names]) => {
+			// Skip IPv6 addresses with a zone ID, such as `fe80::1%eth0`.
+			const isUsable = isIP(address) !== 0 && !address.includes("%");
+			return isUsable && names.includes(host) ? address : [];
+		});
 	if (listed.length > 0) return listed.slice(0, addressesMax);
 
 	const lookups = await Promise.allSettled([resolver.resolve4(host), resolver.resolve6(host)]);

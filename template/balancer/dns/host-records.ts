@@ -1,9 +1,9 @@
-/** The provider operations that read and change the addresses of many hosts at a time. */
+/** The operations of a DNS provider that read and change the address records of many hosts at a time. */
 import type { DnsRecord } from "./message.ts";
 import type { Zone } from "./provider.ts";
 
 export interface HostProvider {
-	/** Returns an entry for each name. A wildcard's records are not counted for the hosts under it. */
+	/** Returns the records of each name. Only a name's own records count, not those of a wildcard that covers it. */
 	readHosts(zone: Zone, names: readonly string[]): Promise<readonly HostRecords[]>;
 	/** Applies one batch from `splitIntoBatches` atomically. */
 	changeHosts(zone: Zone, changes: readonly HostChange[]): Promise<void>;
@@ -15,15 +15,18 @@ export interface StoredRecord extends DnsRecord {
 	readonly isProxied?: boolean;
 	/** The comment and tags that the user has set in Cloudflare. */
 	readonly notes?: { readonly comment?: string; readonly tags?: readonly unknown[] };
-	/** Route 53 deletes only whole record sets, and needs them exactly as it listed them. */
+	/**
+	 * The complete record set that this record belongs to. Route 53 can delete only whole sets, and needs them exactly as
+	 * it listed them.
+	 */
 	readonly set?: { readonly ttl: string; readonly texts: readonly string[] };
 }
 
 export interface HostRecords {
 	readonly name: string;
-	/** The host's A, AAAA and CNAME records, and the TXT records at `markName`. */
+	/** The host's A, AAAA and CNAME records, and the TXT records at `markName`, which show who manages the host. */
 	readonly records: readonly StoredRecord[];
-	/** Whether the name has records of any type, in which case no wildcard matches it. */
+	/** Whether the name exists in the zone, with records of any type, in which case no wildcard matches it. */
 	readonly exists: boolean;
 	/** Whether Cloudflare proxies the nearest wildcard above the host. */
 	readonly isBelowProxy?: boolean;
@@ -37,14 +40,17 @@ export interface HostChange {
 	readonly add: readonly DnsRecord[];
 }
 
-/** The prefix of the TXT value that marks a host's records as owned by a cluster. */
+/** A cluster marks the hosts whose records it manages with a TXT record. This is the prefix of that record's value. */
 export const markPrefix = "heritage=disco,owner=";
+/** The `obstacle` of a host that is delegated to another zone. */
 export const delegatedObstacle = "it belongs to another zone, which DISCO_DNS_RECORDS does not list";
 
+/** Returns the name of the TXT record that marks a host as managed by a cluster. */
 export function markName(host: string): string {
 	return host.startsWith("*.") ? `_disco-wildcard.${host.slice(2)}` : `_disco.${host}`;
 }
 
+/** Returns whether records of this type are used for a host's addresses or its ownership mark. */
 export function isHostType(type: string): type is "A" | "AAAA" | "CNAME" | "TXT" {
 	return ["A", "AAAA", "CNAME", "TXT"].includes(type);
 }
@@ -77,17 +83,18 @@ export function hostsFromZoneEntries(
 	for (const entry of entries) byName.set(entry.name, [...(byName.get(entry.name) ?? []), entry]);
 	const entriesAt = (name: string) => byName.get(name) ?? [];
 
+	// A name also exists if only names below it have records.
 	const existing = new Set([...byName.keys()].flatMap(withParents));
 	const isDelegated = (name: string) => name !== zone.name && entriesAt(name).some(({ type }) => type === "NS");
 	const isBelowProxy = (name: string) => {
-		const wildcards = withParents(name)
-			.slice(1)
-			.map((parent) =>
-				entriesAt(`*.${parent}`)
-					.flatMap(({ records }) => records)
-					.filter(isAddress),
-			);
-		return wildcards.find(({ length }) => length > 0)?.some(({ isProxied }) => isProxied) === true;
+		const wildcardAddresses = (parent: string) =>
+			entriesAt(`*.${parent}`)
+				.flatMap(({ records }) => records)
+				.filter(isAddress);
+
+		const parents = withParents(name).slice(1);
+		const nearestWildcard = parents.map(wildcardAddresses).find(({ length }) => length > 0);
+		return nearestWildcard?.some(({ isProxied }) => isProxied) === true;
 	};
 
 	return names.map((name) => {
@@ -98,6 +105,7 @@ export function hostsFromZoneEntries(
 		const obstacle = withParents(name).some(isDelegated)
 			? delegatedObstacle
 			: own.find((each) => each.obstacle)?.obstacle;
+
 		return {
 			name,
 			records: own.flatMap(({ records }) => records),
@@ -110,7 +118,10 @@ export function hostsFromZoneEntries(
 
 /** The most records that Cloudflare's free plan accepts in a batch. This many also fit into one DNS message. */
 const changedMax = 200;
-/** Route 53 accepts up to 1,000 values totalling 32,000 characters, and unchanged values must be sent twice. */
+/**
+ * The most record values in a batch. Route 53 accepts up to 1,000 values totalling 32,000 characters. It replaces a
+ * record set by deleting and recreating it, so existing values count twice.
+ */
 const valuesMax = 600;
 
 /** Splits changes into batches that every provider accepts. */

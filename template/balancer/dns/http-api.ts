@@ -1,4 +1,5 @@
-/** Helpers shared by the providers that have an HTTP API. */
+/** Helpers shared by the DNS providers that have an HTTP API. */
+
 import type { Clock } from "../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import { exchange, type Reply } from "../../../lib/fetch/exchange.ts";
@@ -17,6 +18,7 @@ export async function request(
 	options: Pick<SendOptions, "method" | "headers" | "body">,
 	{ variables, clock }: ProviderDependencies,
 ): Promise<Reply> {
+	// The requests carry credentials, so plain HTTP is allowed only on loopback.
 	if (url.protocol !== "https:" && !/^(?:127[.\d]+|\[::1\]|localhost)$/.test(url.hostname))
 		throw new DnsError(`the API URL for ${url.host} must begin with https://`);
 
@@ -53,7 +55,7 @@ export async function allPages<Item, Position>(
 	);
 }
 
-/** Caches the result or error of `read` for a while, so that a thousand hosts need only one request. */
+/** Wraps `read` so that its result or error is cached for a while, and a thousand hosts need only one request. */
 export function cachedBriefly<Value>(clock: Clock, read: () => Promise<Value>): () => Promise<Value> {
 	let outcome: Promise<Value> | undefined;
 	let untilMs = 0;
@@ -64,6 +66,7 @@ export function cachedBriefly<Value>(clock: Clock, read: () => Promise<Value>): 
 	return () => {
 		if (outcome !== undefined && clock.monotonicMs() < untilMs) return outcome;
 
+		// The cache time starts when the read finishes. Until then, all callers share the pending promise.
 		untilMs = Number.POSITIVE_INFINITY;
 		outcome = read();
 		outcome.then(keepFor(cacheMs), keepFor(failureCacheMs));

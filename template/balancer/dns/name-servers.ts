@@ -8,8 +8,8 @@ const timeoutMs = 2_000;
 export const serversMax = 14;
 
 /**
- * Returns a name server that is queried directly. All its addresses are tried and the first reply wins, because this
- * machine may lack IPv6.
+ * Returns a client for an authoritative name server. `knownAddresses` saves the lookup of the server's name. All its
+ * addresses are queried at the same time and the first reply wins, because this machine may lack IPv6.
  */
 export function publicServer(name: string, sources: AddressSources, known: readonly string[] = []): NameServer {
 	return {
@@ -28,8 +28,8 @@ export function publicServer(name: string, sources: AddressSources, known: reado
 }
 
 /**
- * Queries all name servers of a zone. `replies` holds the conclusive replies and delegations, and `failures` explains
- * why the other servers gave neither.
+ * Queries all name servers of a zone. `replies` holds the authoritative replies and the delegations to other zones, and
+ * `failures` has a message for each of the other servers.
  */
 export async function askServers(zone: Zone, name: string, type: RecordType) {
 	const failures: string[] = [];

@@ -28,8 +28,8 @@ export interface NameServer {
 
 export interface Change {
 	/**
-	 * Returns whether the change has reached all of the provider's locations. Querying an anycast name server shows only
-	 * the nearest one.
+	 * Returns whether the change has reached all of the provider's locations. A DNS query cannot show that, because an
+	 * anycast name server replies only from the nearest location.
 	 */
 	hasPropagated(): Promise<boolean>;
 }
@@ -39,7 +39,7 @@ export interface ProviderDependencies extends AddressSources {
 	readonly clock: Clock;
 }
 
-/** The lowest TTL that Cloudflare allows. */
+/** The TTL of the records that we create. It is the lowest that Cloudflare allows. */
 export const ttlSeconds = 60;
 
 export class DnsError extends DiscoError {
@@ -53,8 +53,8 @@ export class DnsError extends DiscoError {
 }
 
 /**
- * Returns the error for a provider that is down or slow. It pauses requests, so that a thousand hosts do not each wait
- * for a timeout.
+ * Returns the error for a provider that is down or slow. Its `retryAtMs` pauses requests to the provider, so that a
+ * thousand hosts do not each wait for a timeout.
  */
 export function outageError(message: string, clock: Clock): DnsError {
 	return new DnsError(message, clock.nowMs() + 10_000);
@@ -64,7 +64,10 @@ export function isWithin(name: string, zone: string): boolean {
 	return name === zone || name.endsWith(`.${zone}`);
 }
 
-/** Returns the most specific zones that contain a name. */
+/**
+ * Returns the most specific zone that contains a name. The result is a list, because several zones can have the same
+ * name.
+ */
 export function innermostZones<Each extends { readonly name: string }>(
 	zones: readonly Each[],
 	name: string,

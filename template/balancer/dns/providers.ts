@@ -10,8 +10,8 @@ const providers = { cloudflare, rfc2136, route53 };
 export type ProviderName = keyof typeof providers;
 
 /**
- * Creates a provider whose failures are always a `DnsError` with secrets hidden. It sends no requests while the
- * provider is down or rate-limiting us.
+ * Creates a DNS provider, wrapped so that every failure is a `DnsError` with the secrets hidden. While the provider is
+ * down or rate-limiting us, calls fail with the last error and send no request.
  */
 export function openProvider(name: ProviderName, deps: ProviderDependencies): DnsProvider & HostProvider {
 	const provider = providers[name](deps);

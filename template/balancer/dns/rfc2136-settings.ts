@@ -4,15 +4,19 @@ import { DnsError } from "./provider.ts";
 import type { TsigKey } from "./tsig.ts";
 import { type ProviderVariables, secretBytes } from "./variables.ts";
 
-/** Returns both variable names for a setting. Newer versions of lego use the second. */
+/**
+ * Returns both environment variable names for a setting. They are the same as in the ACME client lego, whose newer
+ * versions use the second.
+ */
 const variableNames = (name: string) => [`RFC2136_${name}`, `DNSUPDATE_${name}`];
 
 /** Returns the name server that receives the updates. */
 export function readPrimaryServer(variables: ProviderVariables) {
 	const name = variables.get(...variableNames("NAMESERVER")) ?? "";
-	const [, v6, plain, port = "53"] =
-		/^(?:\[(.+)\]|([\w.-]+))(?::(\d+))?$/.exec(isIPv6(name) ? `[${name}]` : name) ?? [];
-	const host = plain ?? v6;
+	// The value is HOST or [IPV6], optionally followed by :PORT. A bare IPv6 address is accepted too.
+	const address = isIPv6(name) ? `[${name}]` : name;
+	const [, ipv6Host, otherHost, port = "53"] = /^(?:\[(.+)\]|([\w.-]+))(?::(\d+))?$/.exec(address) ?? [];
+	const host = otherHost ?? ipv6Host;
 
 	if (host === undefined || Number(port) < 1 || Number(port) > 65_535)
 		throw new DnsError("set RFC2136_NAMESERVER to HOST or HOST:PORT");
@@ -44,6 +48,10 @@ export function readTsigKey(variables: ProviderVariables): TsigKey | undefined {
 	return { name: plainName(name), algorithm, secret: secretBytes(secret, "RFC2136_TSIG_SECRET") };
 }
 
+/**
+ * Returns the name, secret and algorithm from a BIND key file, such as
+ * `key "disco" { algorithm hmac-sha256; secret "..."; };`.
+ */
 function parseKeyFile(text: string): readonly string[] {
 	const statements = text.replace(/(?:^|\s)(?:#|\/\/).*|\/\*[\s\S]*?\*\//g, "");
 	return ["key", "secret", "algorithm"].map((word) => {

@@ -32,21 +32,28 @@ const timeoutMs = 10_000;
 const readsMax = 8;
 
 /**
- * Sends dynamic updates to a name server (RFC 2136). Queries are signed too, because the key may select the server's
- * view.
+ * Creates the DNS provider that sends dynamic updates to a name server (RFC 2136). Queries are signed like updates,
+ * because a server with split-horizon DNS may use the key to select its view of the zone.
  */
 export function rfc2136(deps: ProviderDependencies): DnsProvider & HostProvider {
 	const ask = (name: string, type: RecordType | "SOA") => send(encodeQuestion(name, type), deps);
 	const rejectionError = rejectionErrorFactory(deps);
 
+	/** Returns the primary server and the zone's other name servers, all of which must receive a new record. */
 	async function findNameServers(zone: string): Promise<readonly NameServer[]> {
 		const primary = readPrimaryServer(deps.variables);
 		const servers: NameServer[] = [{ name: primary.name, ask }];
+
 		for (const name of valuesIn(await ask(zone, "NS"), zone, "NS").slice(0, serversMax)) {
+			// The primary knows a server's addresses only if the server's name is inside the zone.
 			const types = isWithin(name, zone) ? (["A", "AAAA"] as const) : [];
-			const known = (await Promise.all(types.map(async (type) => valuesIn(await ask(name, type), name, type)))).flat();
-			if (![name, ...known].includes(plainName(primary.host))) servers.push(publicServer(name, deps, known));
+			const lookups = types.map(async (type) => valuesIn(await ask(name, type), name, type));
+			const addresses = (await Promise.all(lookups)).flat();
+
+			const isPrimary = [name, ...addresses].includes(plainName(primary.host));
+			if (!isPrimary) servers.push(publicServer(name, deps, addresses));
 		}
+
 		return servers;
 	}
 
@@ -63,15 +70,18 @@ export function rfc2136(deps: ProviderDependencies): DnsProvider & HostProvider 
 
 	return {
 		async findZone(name) {
+			// Query the SOA record of the name, and then of each parent, until a reply names the zone.
 			for (let rest = name; rest !== ""; rest = rest.replace(/^[^.]*\.?/, "")) {
 				const reply = await ask(rest, "SOA");
-				// For an alias, the reply describes the zone of its target, so skip it.
+
+				// For an alias, the reply describes the zone of the alias's target, so continue with the parent.
 				if (valuesIn(reply, rest, "CNAME").length > 0) continue;
 				if (!["NOERROR", "NXDOMAIN", "REFUSED", "NOTAUTH"].includes(reply.code))
 					throw rejectionError(reply, `a query for ${rest}`);
 				if (!isConclusive(reply)) return undefined;
 
-				const zone = plainName([...reply.answers, ...reply.authorities].find(({ type }) => type === "SOA")?.name ?? "");
+				const soa = [...reply.answers, ...reply.authorities].find(({ type }) => type === "SOA");
+				const zone = plainName(soa?.name ?? "");
 				if (isWithin(name, zone)) return { id: zone, name: zone, servers: await findNameServers(zone) };
 			}
 			return undefined;
@@ -101,10 +111,11 @@ export function rfc2136(deps: ProviderDependencies): DnsProvider & HostProvider 
 	};
 }
 
+/** Reads a host's address records and its ownership mark (a TXT record) with individual queries. */
 async function readHost(zone: Zone, name: string, deps: ProviderDependencies): Promise<HostRecords> {
 	const rejectionError = rejectionErrorFactory(deps);
 	const recordsIn = (reply: DnsReply, owner: string, type: RecordType) => {
-		// If the reply contains an alias, its response code refers to the alias's target.
+		// If the reply contains an alias, its response code refers to the alias's target, so an error code does not matter.
 		if (!isConclusive(reply) && valuesIn(reply, owner, "CNAME").length === 0)
 			throw rejectionError(reply, `a query for ${owner}`);
 		return valuesIn(reply, owner, type).map((value) => ({ name: owner, type, value }));
@@ -121,6 +132,8 @@ async function readHost(zone: Zone, name: string, deps: ProviderDependencies): P
 	if (reply.code === "NXDOMAIN" && addressRecords.length === 0) return { ...host, records: marks };
 
 	const records = [...marks, ...addressRecords, ...(await read(name, "AAAA"))];
+	// In two cases the name itself must exist: if it has our ownership mark, and if it has no addresses although the
+	// reply was not NXDOMAIN.
 	if (marks.length > 0 || records.length === 0) return { ...host, records, exists: true };
 
 	// The addresses may come from a wildcard, so check whether the name itself exists.
@@ -135,6 +148,7 @@ function rejectionErrorFactory({ variables }: ProviderDependencies) {
 		new DnsError(`${readPrimaryServer(variables).name} replied ${code} to ${subject}`);
 }
 
+/** Sends a message to the primary server, signed if a TSIG key is configured, and verifies the reply. */
 async function send(unsigned: Buffer, { variables, clock }: ProviderDependencies): Promise<DnsReply> {
 	const [primary, key] = [readPrimaryServer(variables), readTsigKey(variables)];
 	const signed = key && { key, ...signMessage(unsigned, key, clock.nowMs()) };
@@ -145,8 +159,9 @@ async function send(unsigned: Buffer, { variables, clock }: ProviderDependencies
 	try {
 		const reply = decodeReply(bytes);
 		if (signed === undefined || verifyReply(bytes, signed.key, signed.mac, clock.nowMs())) return reply;
+
 		if (reply.code === "NOERROR" || reply.code === "NXDOMAIN") throw new Error("its reply is not signed");
-		// Servers do not sign every rejection.
+		// Servers do not sign every rejection, so accept an unsigned error code, but discard the reply's records.
 		return { code: reply.code, isAuthoritative: false, answers: [], authorities: [] };
 	} catch (error) {
 		throw new DnsError(

@@ -1,4 +1,4 @@
-/** Sends signed requests to Route 53, and reads its XML. */
+/** Sends signed requests to the API of Amazon Route 53, and reads its XML responses. */
 import type { XmlElement } from "@rgrove/parse-xml";
 import aws4 from "aws4";
 import { awsCredentials } from "../../../lib/cloud/aws-identity.ts";
@@ -6,15 +6,19 @@ import { pause } from "../../../lib/env/index.ts";
 import { request } from "./http-api.ts";
 import { DnsError, outageError, type ProviderDependencies } from "./provider.ts";
 
+/** The pauses before retries while the API is throttling us or returns server errors. */
 const busyPausesMs = [500, 1_000, 2_000];
 
-/** A document or an element. */
+/** An XML document or element. */
 export type Xml = { readonly children: readonly { readonly type: string }[] };
 
 /** Route 53 has rejected a change, possibly because the records have changed since they were read. */
 export class RejectedChangeError extends DnsError {}
 
-/** Calls the Route 53 API, and returns the `<action>Response` element of its response. */
+/**
+ * Calls the Route 53 API, and returns the `<ACTIONResponse>` element of its response, such as `<GetChangeResponse>`.
+ * With `content`, which is the XML inside the request element, it sends a POST instead of a GET.
+ */
 export async function callRoute53(
 	deps: ProviderDependencies,
 	action: string,
@@ -59,8 +63,9 @@ export async function callRoute53(
 		const message = `the API returned ${status} to ${action}: ${code}${reason ? `: ${reason}` : ""}`;
 
 		if (code === "InvalidChangeBatch") throw new RejectedChangeError(message);
-		if (status < 500 && status !== 429 && !/^(?:Throttling|PriorRequestNotComplete)/.test(code))
-			throw new DnsError(message);
+		const isThrottled = status === 429 || /^(?:Throttling|PriorRequestNotComplete)/.test(code);
+		const isTemporary = status >= 500 || isThrottled;
+		if (!isTemporary) throw new DnsError(message);
 
 		const pauseMs = busyPausesMs[attempt];
 		if (pauseMs === undefined) throw outageError(message, clock);
@@ -74,8 +79,10 @@ function resolveCredentials({ variables }: ProviderDependencies) {
 
 	const names = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"];
 	const keys = Object.fromEntries(names.map((name) => [name, variables.secret(name)]));
-	if (!keys["AWS_ACCESS_KEY_ID"] !== !keys["AWS_SECRET_ACCESS_KEY"])
-		throw new DnsError("set both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
+	const hasKeyId = Boolean(keys["AWS_ACCESS_KEY_ID"]);
+	const hasSecretKey = Boolean(keys["AWS_SECRET_ACCESS_KEY"]);
+	if (hasKeyId !== hasSecretKey) throw new DnsError("set both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
+
 	return awsCredentials(new Map(), { ...variables.all, ...keys });
 }
 
@@ -104,6 +111,7 @@ export function textIn(xml: Xml, name: string): string | undefined {
 	return findElements(xml, name)[0]?.text.trim();
 }
 
+/** Formats an XML element with this text, which is escaped. */
 export function textElement(name: string, text: string): string {
 	return `<${name}>${text.replace(/[&<>]/g, (each) => `&#${each.charCodeAt(0)};`)}</${name}>`;
 }

@@ -22,11 +22,12 @@ import { callRoute53, findElements, RejectedChangeError, textElement, textIn, ty
 const attemptsMax = 3;
 
 /**
- * Creates the Route 53 provider. It needs only the permissions that lego requires: ListHostedZonesByName,
- * ListResourceRecordSets, ChangeResourceRecordSets and GetChange.
+ * Creates the DNS provider for Amazon Route 53. It needs only the permissions that the ACME client lego requires:
+ * ListHostedZonesByName, ListResourceRecordSets, ChangeResourceRecordSets and GetChange.
  */
 export function route53(deps: ProviderDependencies): DnsProvider & HostProvider {
 	const { clock } = deps;
+	// Changes are sent one at a time, because each one reads a record set and then replaces it.
 	const changes = new InOrder();
 
 	const list = async (id: string, name: string, type: RecordType) =>
@@ -52,14 +53,20 @@ export function route53(deps: ProviderDependencies): DnsProvider & HostProvider 
 			await changes.run(() => sendSteps(id, hosts.map(formatHostSteps).join(""), deps));
 		},
 		async add(zone, record) {
-			const id = await changes.run(() => changeRecord(zone, record, true, deps));
+			const shouldExist = true;
+			const id = await changes.run(() => changeRecord(zone, record, shouldExist, deps));
+
 			return {
-				hasPropagated: async () =>
-					id === undefined || requiredText(await callRoute53(deps, "GetChange", `change/${id}`), "Status") === "INSYNC",
+				async hasPropagated() {
+					// There is no change to wait for if the record already existed.
+					if (id === undefined) return true;
+					return requiredText(await callRoute53(deps, "GetChange", `change/${id}`), "Status") === "INSYNC";
+				},
 			};
 		},
 		async remove(zone, record) {
-			await changes.run(() => changeRecord(zone, record, false, deps));
+			const shouldExist = false;
+			await changes.run(() => changeRecord(zone, record, shouldExist, deps));
 		},
 	};
 }
@@ -69,9 +76,8 @@ async function hostedZones(deps: ProviderDependencies): Promise<readonly Omit<Zo
 	if (configuredId !== undefined) {
 		// The records at the zone's apex are listed first, so the first one carries the zone's name.
 		const id = parseId(configuredId);
-		return [
-			{ id, name: readName(await callRoute53(deps, "ListResourceRecordSets", `hostedzone/${id}/rrset?maxitems=1`)) },
-		];
+		const firstRecord = await callRoute53(deps, "ListResourceRecordSets", `hostedzone/${id}/rrset?maxitems=1`);
+		return [{ id, name: readName(firstRecord) }];
 	}
 
 	return allPages({}, async (position) => {
@@ -90,8 +96,8 @@ async function hostedZones(deps: ProviderDependencies): Promise<readonly Omit<Zo
 }
 
 /**
- * Returns all values of a name and type. The API's listing merely starts at that name and type, so it returns a
- * different record set if they do not exist.
+ * Returns the TTL and the values of the record set with this name and type. The API cannot fetch one set; it only
+ * starts a listing there. If the set does not exist, the API returns the next one, so the result must be checked.
  */
 async function readSet(id: string, name: string, type: RecordType, deps: ProviderDependencies) {
 	const query = new URLSearchParams({ name: apiName(name), type, maxitems: "1" });
@@ -118,9 +124,9 @@ function parseRecordSet(set: Xml) {
 }
 
 /**
- * Adds or removes one value, and returns the ID of the change, or undefined if none was needed. It sends DELETE and
- * CREATE in one batch. Unlike UPSERT, that fails if another program has changed the record set since it was read, so no
- * value is lost.
+ * Adds one value to a record set or removes it, and returns the ID of the change, or undefined if no change was needed.
+ * It deletes the set and creates the new one in one batch. Unlike UPSERT, that fails if another program has changed the
+ * set since we read it, so that program's values are never overwritten. After such a failure, it starts over.
  */
 async function changeRecord(
 	{ id }: Zone,
@@ -171,8 +177,8 @@ function parseZoneEntry(xml: Xml): ZoneEntry {
 }
 
 /**
- * Returns the XML that replaces each changed record set. The CNAME comes first, because no address record can be
- * created while it exists.
+ * Returns the `<Change>` elements that replace each changed record set of a host. The CNAME set comes first, because no
+ * address record can be created while a CNAME exists.
  */
 function formatHostSteps({ host, remove, add }: HostChange): string {
 	const steps = (["CNAME", "TXT", "A", "AAAA"] as const).map((type) => {
@@ -186,15 +192,17 @@ function formatHostSteps({ host, remove, add }: HostChange): string {
 		);
 		const wanted = [...kept, ...add.filter(isOfType).map(toZoneText)];
 
+		// The set gets our TTL if we add a value, and otherwise keeps its own.
+		const newTtl = add.some(isOfType) ? String(ttlSeconds) : ttl;
 		return (
 			formatStep("DELETE", formatSetHead(changed, ttl), texts) +
-			formatStep("CREATE", formatSetHead(changed, add.some(isOfType) ? String(ttlSeconds) : ttl), wanted)
+			formatStep("CREATE", formatSetHead(changed, newTtl), wanted)
 		);
 	});
 	return steps.join("");
 }
 
-/** Returns the ID of the change. */
+/** Sends `<Change>` elements for a zone as one atomic batch. Returns the ID of the change. */
 async function sendSteps(id: string, steps: string, deps: ProviderDependencies): Promise<string> {
 	const batch = `<ChangeBatch><Changes>${steps}</Changes></ChangeBatch>`;
 	return parseId(
@@ -218,6 +226,7 @@ function parseId(text: string): string {
 	return encodeURIComponent(text.slice(text.lastIndexOf("/") + 1));
 }
 
+/** Formats a name as the API writes it: with a trailing dot, and with `*` as an octal escape. */
 function apiName(name: string): string {
 	return `${name.replace("*", "\\052")}.`;
 }

@@ -4,6 +4,7 @@ import { connect, isIPv6 } from "node:net";
 import { createTimeoutSignal } from "../../../lib/async/timeout-signal.ts";
 import { headerBytes } from "./message.ts";
 
+/** The DNS server to send a message to. */
 export interface Peer {
 	readonly host: string;
 	readonly port: number;
@@ -17,12 +18,15 @@ const truncatedFlag = 0x0200;
 export function askByTcp({ host, port, timeoutMs }: Peer, message: Buffer): Promise<Buffer> {
 	return withTimeout(timeoutMs, async (signal) => {
 		const socket = connect({ host, port, signal });
+		// Over TCP, each message is preceded by its length in two bytes.
 		socket.write(Buffer.concat([Buffer.from([message.length >> 8, message.length & 255]), message]));
 
 		let received = Buffer.alloc(0);
 		for await (const chunk of socket as AsyncIterable<Buffer>) {
 			received = Buffer.concat([received, chunk]);
-			if (received.length < 2 || received.length < 2 + received.readUInt16BE(0)) continue;
+			const isComplete = received.length >= 2 && received.length >= 2 + received.readUInt16BE(0);
+			if (!isComplete) continue;
+
 			const reply = received.subarray(2, 2 + received.readUInt16BE(0));
 			if (!isReplyTo(message, reply)) throw new Error("the response is not a DNS reply");
 			return reply;
@@ -44,9 +48,14 @@ export async function askByUdp(peer: Peer, message: Buffer): Promise<Buffer> {
 		throw new Error("the socket was closed without a reply");
 	}).finally(() => socket.close());
 
-	return reply.readUInt16BE(2) & truncatedFlag ? askByTcp(peer, message) : reply;
+	const isTruncated = (reply.readUInt16BE(2) & truncatedFlag) !== 0;
+	return isTruncated ? askByTcp(peer, message) : reply;
 }
 
+/**
+ * Returns whether `reply` is a DNS reply with the ID of `message`. A header begins with the ID and the flags, two bytes
+ * each.
+ */
 function isReplyTo(message: Buffer, reply: Buffer): boolean {
 	return (
 		reply.length >= headerBytes &&

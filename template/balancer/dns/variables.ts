@@ -2,12 +2,13 @@ import { DiscoError, errorCode } from "../../../lib/errors.ts";
 import { readTextFileSync } from "../../../lib/node/index.ts";
 
 const fileBytesMax = 64 * 1024;
-/** Shorter secrets are not hidden, because they could match ordinary words in a message. */
+/** Secrets shorter than this are not masked in messages, because they could match ordinary words. */
 const hiddenLengthMin = 8;
 
 /**
- * Reads a provider's environment variables, or the files that `NAME_FILE` variables point to. Files are read on every
- * use, so that changing a secret needs no restart. Error: `VARIABLE_INVALID`.
+ * Reads a DNS provider's settings from environment variables. Instead of `NAME`, the user can set `NAME_FILE` to the
+ * path of a file that contains the value. Files are read on every use, so that changing a secret needs no restart.
+ * Error: `VARIABLE_INVALID`.
  */
 export class ProviderVariables {
 	readonly all: Readonly<Record<string, string | undefined>>;
@@ -28,7 +29,7 @@ export class ProviderVariables {
 		return undefined;
 	}
 
-	/** Works like `get`, and remembers the value for `hide`. */
+	/** Works like `get`, and remembers the value so that `redact` can mask it in messages. */
 	secret(...names: readonly string[]): string | undefined {
 		const value = this.get(...names);
 		if (value !== undefined && value.length >= hiddenLengthMin) this.#secrets.set(names.join(), value);
@@ -36,8 +37,8 @@ export class ProviderVariables {
 	}
 
 	/**
-	 * Returns the content of the file that a variable points to. Errors omit the path, because people put the secret
-	 * itself there by mistake.
+	 * Returns the content of the file that a variable points to. Errors omit the path, because users sometimes set the
+	 * variable to the secret itself by mistake.
 	 */
 	file(name: string): string | undefined {
 		const path = unquote(this.all[name]);
@@ -60,7 +61,7 @@ export class ProviderVariables {
 	}
 }
 
-/** Decodes a secret in base64 or base64url. Error: `VARIABLE_INVALID`. */
+/** Decodes a secret in base64 or base64url. `name` is the variable that it came from. Error: `VARIABLE_INVALID`. */
 export function secretBytes(text: string, name: string): Buffer {
 	if (!/^[\w+/-]{2,}={0,2}$/.test(text)) throw invalid(`${name} is not valid base64`);
 	return Buffer.from(text, "base64");

@@ -3,7 +3,7 @@ import { groupBy } from "../../../lib/collections/group-by.ts";
 import { routeAddressText } from "../../../lib/routes/index.ts";
 import type { Route } from "../routes/types.ts";
 
-/** Describes which containers on this machine may use which routes. */
+/** Describes which containers on this machine ("callers") may use which routes with internal names. */
 export interface Access {
 	/** The routes of each caller. Callers without routes are included. */
 	readonly routesOf: ReadonlyMap<Caller, readonly Route[]>;
@@ -11,7 +11,11 @@ export interface Access {
 	readonly conflicts: ReadonlyMap<string, string>;
 }
 
-/** Works out which routes each caller may use. `scoped` contains the routes that have callers. Pure. */
+/**
+ * Works out which routes each caller may use. `scopedRoutes` are the routes that are restricted to certain callers with
+ * `ROUTE_CALLERS`. If a caller may use several routes that the balancer cannot tell apart, it gets none of them, and
+ * the conflict is reported.
+ */
 export function computeAccess(scoped: readonly Route[], callers: readonly Caller[]): Access {
 	const listed = scoped.flatMap((route) => admittedNames(route).map((name) => ({ name, route })));
 	const byName = groupBy(listed, ({ name }) => name);
@@ -20,14 +24,15 @@ export function computeAccess(scoped: readonly Route[], callers: readonly Caller
 	const routesOf = new Map<Caller, readonly Route[]>();
 	for (const caller of callers) {
 		const routes = new Set(callerNames(caller).flatMap((name) => byName.get(name)?.map(({ route }) => route) ?? []));
-		const chosen = [...groupBy(routes, visibleAddress).values()].flatMap((all) => {
-			// A vacant route that still holds requests counts as a rival: it expects a successor, and the other route may
-			// have different data.
-			const rivals = all.filter(({ vacantSinceMs, isAvailable }) => vacantSinceMs === undefined || isAvailable);
-			if (rivals.length < 2) return [...rivals, ...all].slice(0, 1);
+		const chosen = [...groupBy(routes, visibleAddress).values()].flatMap((sameAddress) => {
+			// A route without instances is a rival only while it still holds requests for a replacement instance. Its callers
+			// must not be sent to the other route in the meantime, which may have different data.
+			const rivals = sameAddress.filter(({ vacantSinceMs, isAvailable }) => vacantSinceMs === undefined || isAvailable);
+			// Without a conflict, use the only rival, or else the first route.
+			if (rivals.length < 2) return [...rivals, ...sameAddress].slice(0, 1);
 
 			const names = rivals.map(({ address, service }) => `${routeAddressText(address)} of ${service}`).join(" and ");
-			const text = `the container ${caller.name} may call ${names}, which conflict, so it reaches neither; change one of the addresses or ROUTE_CALLERS`;
+			const text = `the container ${caller.name} may call ${names}, but these routes conflict, so it cannot reach any of them; change one of the addresses or ROUTE_CALLERS`;
 			for (const { key } of rivals) conflicts.set(key, text);
 			return [];
 		});
@@ -39,25 +44,32 @@ export function computeAccess(scoped: readonly Route[], callers: readonly Caller
 
 /**
  * Returns the part of an address by which the balancer can tell routes apart. For TCP that is only the port, because a
- * connection carries no name.
+ * TCP connection does not carry the host name.
  */
 function visibleAddress({ address }: Route): string {
 	return address.scheme === "tcp" ? String(address.port) : routeAddressText(address);
 }
 
 /**
- * Returns the callers that a route admits: `PROJECT/` for a whole project, or `PROJECT/SERVICE`. Containers outside
- * Compose have an empty project.
+ * Returns the callers that a route admits: `PROJECT/` for a whole Compose project, or `PROJECT/SERVICE`. Containers
+ * outside Compose have an empty project.
  */
 function admittedNames({ address: { scope }, options, claims }: Route): readonly string[] {
-	// Fall back to the claim's callers, so that callers of a route with invalid labels get 503 instead of 403.
-	return (options.callers ?? claims[0]?.options.callers ?? []).flatMap((name) => {
+	// A route with invalid labels has no options. Use the callers from its first instance's labels then, so that they get
+	// 503 (unavailable) instead of 403 (forbidden).
+	const configured = options.callers ?? claims[0]?.options.callers ?? [];
+
+	return configured.flatMap((name) => {
+		// The keyword `project` stands for the route's own project, which is its scope.
 		const [project, service] = name.split("/");
 		if (project === "project") return `${scope}/${service ?? ""}`;
+
+		// A name without a slash can be a project, a service in the route's project, or a container outside Compose.
 		return service === undefined ? [`${name}/`, `${scope}/${name}`, `/${name}`] : name;
 	});
 }
 
+/** Returns all names that a container matches, in the form that `admittedNames` uses. */
 function callerNames({ project, services }: Caller): readonly string[] {
 	return ["", ...services].map((service) => `${project}/${service}`);
 }

@@ -1,9 +1,10 @@
 import { groupBy } from "../../../lib/collections/group-by.ts";
 import type { Access } from "./callers.ts";
 
-/** A map entry for an HTTP or HTTPS route. */
+/** An entry in HAProxy's route map for an internal name, with a key such as `shop@https://api.internal/v1/`. */
 interface Entry {
 	readonly key: string;
+	/** The Compose project before the `@`; undefined for a route that is open to all callers. */
 	readonly scope: string | undefined;
 	/** The key without its scope. */
 	readonly url: string;
@@ -11,8 +12,12 @@ interface Entry {
 }
 
 /**
- * Adds the map entries that lead from a caller's IP address to its routes, and the entries that reject all other
- * clients. `entries` must already contain the entries of the scoped routes, which no request matches directly.
+ * Adds the entries to HAProxy's route map that enforce `ROUTE_CALLERS`. `entries` must already contain the restricted
+ * routes under keys of the form `PROJECT@URL`, which no request matches directly. The new entries are:
+ *
+ * - `call://IP/URL`: the backend that the container with this IP address gets for a URL.
+ * - `caller://IP/`: marks the container as known. Requests from unknown addresses wait briefly for this entry.
+ * - `URL`: `forbidden`, which rejects all other clients.
  */
 export function addCallerEntries(entries: Map<string, string>, { routesOf }: Access): void {
 	const internal = [...entries.keys()].flatMap((key): Entry[] => {
@@ -25,15 +30,19 @@ export function addCallerEntries(entries: Map<string, string>, { routesOf }: Acc
 		const callerEntries = new Map<string, string | undefined>();
 		const httpRoutes = routes.filter(({ address }) => address.scheme !== "tcp");
 
-		// A longer path on the same host keeps its own rules, even for callers that may use a shorter path.
+		// The map matches by prefix, so a permitted path would also cover the longer paths of other routes on that host. To
+		// prevent that, first forbid all of the project's routes on the host, and then copy the unrestricted routes.
 		for (const { host, scope } of httpRoutes.map(({ address }) => address))
 			for (const { url } of byPlace.get(`${scope}@${host}`) ?? []) callerEntries.set(url, "forbidden");
 		for (const { address } of httpRoutes)
 			for (const { url, key } of byPlace.get(`@${address.host}`) ?? []) callerEntries.set(url, entries.get(key));
 
+		// Then add the caller's own routes, which overwrite those entries.
 		for (const { key, address } of routes) {
 			const url = address.scheme === "tcp" ? `${address.port}/` : key.slice(key.indexOf("@") + 1);
 			callerEntries.set(url, entries.get(key));
+
+			// The value `https` redirects plain HTTP requests to HTTPS.
 			const plain = url.replace(/^https:/, "http:");
 			if (entries.get(`${address.scope}@${plain}`) === "https") callerEntries.set(plain, "https");
 		}

@@ -4,22 +4,27 @@ import { FreePorts, type RunningProxy } from "../sources/free-ports.ts";
 import type { LocalView } from "../sources/local-containers.ts";
 import { type Access, computeAccess } from "./callers.ts";
 
+/** How often the ports are tested again. */
 const retry = { activeMs: 2_000, idleMs: 60_000 };
 const portsMax = 1_000;
 
 /** The state of the internal names that this machine serves. */
 export interface InternalNamesState {
 	readonly access: Access;
+	/** The IP address at which containers reach this machine; empty if it is unknown. */
 	readonly gateway: string;
 	/** The TCP ports to open at the gateway. */
 	readonly ports: readonly number[];
 	/** By route key: the reason why containers on this machine cannot call the route. */
 	readonly problems: ReadonlyMap<string, string>;
-	/** Whether some ports have not been tried yet. */
+	/** Whether some ports still have to be tested before they can be opened. */
 	readonly isPending: boolean;
 }
 
-/** Makes the routes that have callers available to the containers on this machine (docs/reference/names-inside.md). */
+/**
+ * Makes the routes that are restricted with `ROUTE_CALLERS` available to the containers on this machine, and finds out
+ * which of their TCP ports HAProxy can open (docs/reference/names-inside.md).
+ */
 export class InternalNames {
 	readonly #ports: FreePorts;
 	#wanted: Parameters<FreePorts["check"]>[0] = [];
@@ -29,19 +34,24 @@ export class InternalNames {
 		this.#ports = new FreePorts(proxy);
 	}
 
-	/** Resolves after the signal has been aborted. */
+	/**
+	 * Tests whether the required TCP ports are free, and calls `onChange` when a result changes. Resolves after the
+	 * signal has been aborted.
+	 */
 	async run(activity: Activity, signal: AbortSignal, onChange: () => void): Promise<void> {
 		signal.addEventListener("abort", () => this.#wake.abort());
 		while (!signal.aborted) {
 			this.#wake = new AbortController();
 			if (await this.#ports.check(this.#wanted)) onChange();
-			await activity.pause(retry, this.#wake.signal, this.#ports.free.length < this.#wanted.length);
+
+			const hasBlockedPorts = this.#ports.free.length < this.#wanted.length;
+			await activity.pause(retry, this.#wake.signal, hasBlockedPorts);
 		}
 	}
 
 	/**
-	 * Computes the state for a route table, and schedules a check of any new ports. Returns undefined if no route has
-	 * callers.
+	 * Computes the state for a route table, and schedules a test of any new ports. Returns undefined if no route is
+	 * restricted to certain callers.
 	 */
 	stateOf(table: RouteTable, local: LocalView | undefined): InternalNamesState | undefined {
 		const scoped = [...table.routes.values()].filter(({ address }) => address.scope !== undefined);
@@ -54,16 +64,20 @@ export class InternalNames {
 		if (scoped.length === 0) return undefined;
 
 		const ports = this.#ports.free.flatMap(({ host, port }) => (host === gateway && wanted.has(port) ? port : []));
-		const isPending = ports.length < this.#wanted.filter(({ frontend }) => !this.#ports.problemOf(frontend)).length;
+		// A port that is neither free nor known to have a problem has not been tested yet.
+		const withoutProblem = this.#wanted.filter(({ frontend }) => !this.#ports.problemOf(frontend));
+		const isPending = ports.length < withoutProblem.length;
 		if (isPending) this.#wake.abort();
 
 		const access = computeAccess(scoped, callers);
 		const problems = new Map(access.conflicts);
 		const skipReason = gateway === "" ? "docker0 has no address; set DISCO_GATEWAY" : `the limit is ${portsMax} ports`;
+
 		for (const { key, address } of tcp) {
 			const problem = wanted.has(address.port) ? this.#ports.problemOf(`inside_${address.port}`) : skipReason;
 			if (problem !== undefined) problems.set(key, `its port cannot be opened: ${problem}`);
 		}
+
 		if (local === undefined)
 			for (const { key } of scoped)
 				problems.set(key, "this balancer cannot identify callers; ROUTE_CALLERS requires disco-edge");

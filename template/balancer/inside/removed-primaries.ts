@@ -10,8 +10,9 @@ import { placeOfKey, readOwners } from "../sources/owner-records.ts";
 
 const poll = { activeMs: 1_000, idleMs: 60_000 };
 /**
- * An update removes a container before its successor takes over the name. This share of the hold time allows for that
- * gap, and the rest is left for moving the name.
+ * When a container is recreated, it is removed before its replacement appears, so we wait before freeing its name. The
+ * wait is this fraction of the route's hold time, for which connections wait for an instance. The rest of that time is
+ * left for moving the name to another instance.
  */
 const graceShare = 2 / 3;
 
@@ -26,11 +27,14 @@ interface Dependencies {
 }
 
 /**
- * Frees the internal names of containers that were removed from this machine. The catalog cannot distinguish removed
- * containers from stopped ones, which keep their names.
+ * A route such as `tcp://db.internal` sends all connections to one instance, its primary, which is recorded in the
+ * route's owner record in the KV store. A stopped container stays the primary. This loop clears the primary once its
+ * container has been removed from this machine, so that another instance can take over. Only the local balancer can do
+ * that, because the catalog cannot distinguish removed containers from stopped ones.
  */
 export async function releaseRemovedPrimaries(dependencies: Dependencies): Promise<void> {
 	const { clock, activity, signal, table, local } = dependencies;
+	// When to release each removed primary, by the route's address without its scheme.
 	let deadlines = new Map<string, number>();
 
 	for (; !signal.aborted; await activity.pause(poll, signal, deadlines.size > 0)) {
@@ -50,16 +54,22 @@ export async function releaseRemovedPrimaries(dependencies: Dependencies): Promi
 	}
 }
 
+/**
+ * Returns whether the primary is a container on this machine that Docker no longer lists. If the list is unknown, it
+ * returns false.
+ */
 function isRemoved({ Primary: primary }: Owner, local: LocalView | undefined): boolean {
 	if (!primary?.IsContainer || primary.Node !== local?.node) return false;
 	return local.existing?.includes(primary.Name) === false;
 }
 
+/** Removes the primary from an owner record, after checking the current record again. */
 async function release(place: string, hasRoute: boolean, { client, local, log, signal }: Dependencies): Promise<void> {
 	const record = (await readOwners(client, { signal })).find(({ key }) => placeOfKey(key) === place);
 	if (record === undefined || !isRemoved(record.owner, local())) return;
 
-	// If the route has expired, delete the record, because a record without a primary would bring the route back.
+	// If the route no longer exists, delete the whole record, because a record without a primary would bring the route
+	// back.
 	const { key, cas } = record;
 	const { Primary: primary, ...owner } = record.owner;
 	const isWritten = await (hasRoute

@@ -7,20 +7,26 @@ import { isPrivateAddress } from "../routes/private-names.ts";
 import { createIdentity, type LinkIdentity } from "./identity.ts";
 import type { Peer } from "./peers.ts";
 
-/** The state that a balancer keeps on disk, so that the mTLS link works without an agent. */
+/**
+ * The state that a balancer keeps on disk, so that the mTLS link to the other machines' balancers (its peers) works
+ * without an agent.
+ */
 export interface SavedLink {
 	readonly identity: LinkIdentity;
 	readonly peers: readonly Peer[];
 	/** The certificate names of the peers that the link has reached before. */
 	readonly proven: readonly string[];
 	/**
-	 * The nodes that the link has reached across the internet. They are never sent cleartext again, even if either side's
-	 * certificate changes.
+	 * The nodes that the link has reached at a public address. Requests to them never fall back to cleartext, even if
+	 * either side's certificate changes.
 	 */
 	readonly tlsOnly: readonly string[];
 }
 
-/** Adds the nodes of the working peers that have a public address to `nodes`, which is a `SavedLink.tlsOnly` list. */
+/**
+ * Returns a `SavedLink.tlsOnly` list that is extended with the nodes of those `workingPeers` that have a public
+ * address.
+ */
 export function withPublicPeers(nodes: readonly string[], working: readonly Peer[]): readonly string[] {
 	const publicPeers = working.filter(({ address }) => address !== undefined && !isPrivateAddress(address));
 	return [...new Set([...nodes, ...publicPeers.map(({ node }) => node)])];
@@ -38,7 +44,10 @@ export function linkPemPaths(runDir: string): { readonly own: string; readonly p
 /** Reads and writes the saved state of the mTLS link, and the PEM files that HAProxy needs for it. */
 export class LinkFiles {
 	readonly #saved: string;
-	/** This list has a separate file, because operators delete link.json to replace the certificate. */
+	/**
+	 * The TLS-only nodes have a separate file, so that they are not forgotten when an operator deletes link.json to
+	 * replace the certificate.
+	 */
 	readonly #tlsOnly: string;
 	readonly #own: string;
 	readonly #peers: string;
@@ -63,7 +72,7 @@ export class LinkFiles {
 			proven: [],
 		};
 
-		// Version 0.4.0 stored only certificate names, so derive the TLS-only nodes from those, too.
+		// Version 0.4.0 had no list of TLS-only nodes, so also derive them from the peers that have been reached before.
 		const working = peers.filter(({ name }) => proven.includes(name));
 		const nodes = (await readJson<readonly string[]>(this.#tlsOnly, log)) ?? [];
 		return { identity, peers, proven, tlsOnly: withPublicPeers(nodes, working) };
@@ -80,6 +89,7 @@ export class LinkFiles {
 	}
 }
 
+/** Returns undefined if the file is missing or unreadable. The next write replaces it. */
 async function readJson<Value>(path: string, log: Logger): Promise<Value | undefined> {
 	try {
 		return JSON.parse(await readFile(path, "utf8"));

@@ -1,9 +1,12 @@
 import { generateKeyPairSync } from "node:crypto";
 import { createCertificate, keyId } from "../../../lib/x509/index.ts";
 
-/** The certificate by which other balancers recognize a balancer. */
+/** The certificate with which a balancer identifies itself on the mTLS link to other balancers. */
 export interface LinkCertificate {
-	/** Its common name. The certificate is valid for the names directly below it. */
+	/**
+	 * The certificate's common name, such as `1a2b.link`. The certificate is valid for `*.NAME`, so that the first label
+	 * of the SNI name can select an instance.
+	 */
 	readonly name: string;
 	readonly certificate: string;
 }
@@ -13,12 +16,16 @@ export interface LinkIdentity extends LinkCertificate {
 }
 
 /**
- * Peers trust exactly this certificate, and only while its machine is a member. The validity period adds no protection,
- * so it is wide enough for any clock.
+ * The validity period runs from the year 2000 for 200 years, so that a wrong clock cannot break the link. A shorter
+ * period would add no protection, because peers trust exactly this certificate, and only while its machine is a cluster
+ * member.
  */
 const validity = { nowMs: Date.UTC(2000, 0), days: 200 * 365 };
 
-/** Creates a key and a self-signed certificate, which cannot sign other certificates and which no agent accepts. */
+/**
+ * Creates a key and a self-signed certificate. The certificate cannot sign others, and no agent accepts it, so it is
+ * useful only for the link.
+ */
 export function createIdentity(): LinkIdentity {
 	const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
 	const name = `${keyId(publicKey).toString("hex", 0, 10)}.link`;

@@ -19,12 +19,13 @@ const poll = { activeMs: 1_000, idleMs: 6_000 };
 
 /** The settings that HAProxy needs for the mTLS link. */
 export interface LinkState {
+	/** The HAProxy options that present this balancer's certificate and verify the peer's. */
 	readonly tls: string;
 	/** The address to listen on; empty while the port cannot be opened. */
 	readonly bind: string;
 	/**
-	 * The names of all known certificates. HAProxy loads them all, so that a machine that leaves and returns needs no
-	 * reload.
+	 * The names of all known peer certificates, including those of machines that are not members at the moment. HAProxy
+	 * loads them all, so that a machine that leaves and returns needs no reload.
 	 */
 	readonly known: readonly string[];
 	/** The names of the certificates that are currently allowed to connect. */
@@ -37,17 +38,23 @@ interface Dependencies extends Omit<FollowContext, "onError"> {
 	readonly runDir: string;
 	readonly masterSocket: string;
 	readonly proxy: RunningProxy;
-	/** Returns the name of this machine once its registrator has reported. */
+	/** Returns this machine's node name; undefined until its registrator has reported it. */
 	readonly node: () => string | undefined;
 }
 
-/** Connects this balancer to the balancers of the other machines over mTLS (docs/internals/link.md). */
+/**
+ * Manages the mTLS link over which this balancer sends requests to containers on other machines, by way of those
+ * machines' balancers (its peers). It publishes this balancer's certificate, follows the certificates of the peers, and
+ * monitors whether each peer is reachable. HAProxy carries the traffic. See docs/internals/link.md.
+ */
 export class Link {
 	readonly #config: RoutesConfig;
 	readonly #deps: Dependencies;
 	readonly #files: LinkFiles;
 	readonly #ports: FreePorts;
+	/** The monitor of each peer, by node name. */
 	readonly #watches = new Map<string, PeerWatch>();
+	/** The current error of each activity, by the activity's name in messages. */
 	readonly #errors = new Map<string, string | undefined>();
 	#saved: SavedLink | undefined;
 	#wake = new AbortController();
@@ -59,12 +66,12 @@ export class Link {
 		this.#ports = new FreePorts(deps.proxy);
 	}
 
-	/** Restores the saved state, so that the first rendered file already includes the link. */
+	/** Restores the saved state, so that HAProxy's first configuration already includes the link. */
 	async start(): Promise<void> {
 		await this.#apply(await this.#files.read(this.#deps.log));
 	}
 
-	/** Resolves after the signal has been aborted. */
+	/** Keeps the peers up to date. Resolves after the signal has been aborted. */
 	async run(): Promise<void> {
 		this.#deps.signal.addEventListener("abort", () => this.#close());
 
@@ -86,21 +93,25 @@ export class Link {
 		const { activity, signal } = this.#deps;
 		while (!signal.aborted) {
 			this.#wake = new AbortController();
-			this.#errors.set("the link", await this.#reconcile(directory).then(() => undefined, errorMessage));
+			const error = await this.#reconcile(directory).then(() => undefined, errorMessage);
+			this.#errors.set("the mTLS link", error);
 
-			const hasFailed = this.#errors.get("the link") !== undefined || this.#ports.problemOf("link") !== undefined;
+			const hasFailed = error !== undefined || this.#ports.problemOf("link") !== undefined;
 			await activity.pause(poll, this.#wake.signal, hasFailed);
 		}
 	}
 
+	/** Updates the saved state from the peer directory, and publishes this balancer's own certificate there. */
 	async #reconcile(directory: PeerDirectory): Promise<void> {
-		// Read the key on every pass, because a rotation replaces the file.
+		// Read the balancers' shared secret on every pass, because a rotation replaces its file.
 		const key = await readKey(this.#config.keyFile);
 		if (key === undefined) return;
 		const secret = new Secret(key, this.#deps.random);
 
 		const { identity, peers: previous, proven, tlsOnly } = this.#saved as SavedLink;
 		const peers = directory.peers(secret, previous) ?? previous;
+
+		// A peer counts as working if the link has ever reached it with its current certificate.
 		const working = peers.filter(({ node, name }) => {
 			const watch = this.#watches.get(node);
 			return proven.includes(name) || (watch?.isUp && watch.peer.name === name);
@@ -118,6 +129,7 @@ export class Link {
 		if (node) await directory.publish(node, identity, this.#config.linkPort, secret);
 	}
 
+	/** Writes the state to disk if it has changed, tests the link's port, and updates the peer monitors. */
 	async #apply(saved: SavedLink): Promise<void> {
 		const isNew = JSON.stringify(saved) !== JSON.stringify(this.#saved);
 		if (isNew) await this.#files.write(saved);
@@ -131,6 +143,7 @@ export class Link {
 		if (isNew || hasOpened) this.#deps.onChange();
 	}
 
+	/** Starts a monitor for each other cluster member, and stops the monitors of peers that have left or changed. */
 	#updateWatches({ identity, peers, proven }: SavedLink): void {
 		const { clock, proxy, masterSocket, log, onChange } = this.#deps;
 		const wanted = peers.filter(({ name, address }) => address !== undefined && name !== identity.name);
@@ -171,7 +184,11 @@ export class Link {
 		};
 	}
 
-	/** Returns how this balancer reaches an instance, or undefined if the instance is not a container. */
+	/**
+	 * Returns the path by which this balancer reaches an instance: directly on this machine (`local`), over the link
+	 * (`linked`), in cleartext at its published port (`published`), or not at all (`down`). Returns undefined if the
+	 * instance is not a container.
+	 */
 	linkTo({ Node, ID, Meta, Port }: RouteInstance): InstanceLink | undefined {
 		if (!isOwnedContainer(Node, ID, Meta)) return undefined;
 		if (Node === this.#deps.node()) return { way: "local" };
@@ -182,9 +199,10 @@ export class Link {
 			return { way: "linked", name, address, port, tls: this.#files.tls };
 		}
 
-		// Never fall back to cleartext for a TLS-only node. Otherwise, anyone who can block packets on the internet could
-		// force that.
-		return { way: Port === 0 || this.#saved?.tlsOnly.includes(Node) ? "down" : "published" };
+		// The link is down, so fall back to the published port, if there is one. Never do that for a TLS-only node, or
+		// anyone who can block packets on the internet could force cleartext.
+		const hasNoFallback = Port === 0 || this.#saved?.tlsOnly.includes(Node);
+		return { way: hasNoFallback ? "down" : "published" };
 	}
 
 	/** Returns the errors that may have left the list of peers out of date. */
@@ -193,12 +211,13 @@ export class Link {
 	}
 
 	problems(): readonly ToolProblem[] {
-		const own = (this.#saved && findOwnPeer(this.#saved)) ?? { node: this.#deps.node() ?? "", address: undefined };
+		const ownPeer = this.#saved && findOwnPeer(this.#saved);
+		const self = ownPeer ?? { node: this.#deps.node() ?? "", address: undefined };
+		const peerProblems = [...this.#watches.values()].flatMap((watch) => watch.problem(self) ?? []);
+
 		const portProblem = this.#ports.problemOf("link");
-		return [
-			portProblem === undefined ? [] : ({ Code: "link-down", Text: `the link cannot listen: ${portProblem}` } as const),
-			[...this.#watches.values()].flatMap((watch) => watch.problem(own) ?? []),
-		].flat();
+		if (portProblem === undefined) return peerProblems;
+		return [{ Code: "link-down", Text: `cannot listen for the mTLS link: ${portProblem}` }, ...peerProblems];
 	}
 
 	#close(): void {
@@ -212,8 +231,8 @@ function findOwnPeer({ identity, peers }: SavedLink): Peer | undefined {
 }
 
 /**
- * Returns the address to bind to. Behind NAT no interface has the agent's address, so this falls back to all
- * interfaces.
+ * Returns the address to bind to. That is the agent's address if an interface has it. Behind NAT none does, so the link
+ * then listens on all interfaces.
  */
 function listeningAddress(address: string): string {
 	const own = Object.values(networkInterfaces()).flatMap((all = []) => all.map((each) => each.address));

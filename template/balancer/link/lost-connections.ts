@@ -7,15 +7,19 @@ import type { FollowContext } from "../sources/following.ts";
 import type { RunningProxy } from "../sources/free-ports.ts";
 import type { Peer } from "./peers.ts";
 
-/** The timeout grows, because an exiting worker never replies, while a worker with many streams needs more time. */
+/**
+ * The timeout for commands to HAProxy's old worker processes. It starts short, because an exiting worker never replies,
+ * and grows with each attempt, because a worker with many streams needs more time.
+ */
 const workerTimeout = { firstMs: 1_000, maxMs: 8_000 };
 const giveUpAfterMs = 60_000;
 const retryMs = 250;
 
 /**
- * Closes the requests and connections that are waiting for a lost machine. They are not retried, because they may
- * already have had an effect. `master` is the socket of HAProxy's master process, which does not reply during a reload.
- * Error: `HAPROXY_TIMEOUT`.
+ * Closes the requests and connections that are waiting for a peer machine that has stopped responding, in HAProxy's
+ * current worker and in the old workers from before a reload. The requests are not retried, because they may already
+ * have had an effect. `master` is the socket of HAProxy's master process, which does not reply during a reload, so that
+ * part is retried for up to a minute. Error: `HAPROXY_TIMEOUT`.
  */
 export async function endConnections(
 	proxy: RunningProxy,
@@ -31,7 +35,10 @@ export async function endConnections(
 
 	const endMs = clock.monotonicMs() + giveUpAfterMs;
 	const timeout = new Backoff(workerTimeout);
-	while (!signal.aborted && !(await endInOldWorkers(master, peer, timeout.nextMs()).catch(ignoreNoReply))) {
+	while (!signal.aborted) {
+		const isDone = await endInOldWorkers(master, peer, timeout.nextMs()).catch(ignoreNoReply);
+		if (isDone) return;
+
 		if (clock.monotonicMs() > endMs)
 			throw new DiscoError(
 				"HAPROXY_TIMEOUT",
@@ -42,14 +49,15 @@ export async function endConnections(
 }
 
 /**
- * Shuts down the peer's streams one by one, because an old worker rejects commands for its servers. Returns true once
- * all old workers confirm that no such stream is left.
+ * Shuts down the peer's streams in the old workers. It does so one by one, because an old worker rejects the command
+ * that does it for a whole server. Returns true if no old worker had such a stream left.
  */
 async function endInOldWorkers(master: string, { address, port }: Peer, timeoutMs: number): Promise<boolean> {
 	const workers = await new HaproxyMaster(nodeHaproxyClient, master).oldWorkers(timeoutMs);
 
 	let isConfirmed = true;
 	for (const ask of workers) {
+		// Each stream's entry begins with its ID, such as `0x55d0c8:`.
 		const streams = (await ask("show sess all")).split(/^(?=0x)/m);
 		const lost = streams.filter((stream) => /^ {2}server=.* addr=(\S+)/m.exec(stream)?.[1] === `${address}:${port}`);
 

@@ -5,7 +5,7 @@ import { PeerWatch } from "./peer-watch.ts";
 
 test.each([
 	[undefined, "HAProxy has not started yet", "wait"],
-	[false, "HAProxy has not loaded its certificate", "ejected again"],
+	[false, "HAProxy has not loaded the peer's certificate", "eject it again"],
 ])("a link that HAProxy does not know (%s) is reported as: %s", async (isLoaded, reason, advice) => {
 	const clock = new FakeClock();
 	const peer = { ...createIdentity(), node: "m2", address: "127.0.0.1", port: 8303 };

@@ -9,27 +9,38 @@ const probeMs = 1_000;
 /** How long a link may be down before that is reported as a problem and its connections are closed. */
 const graceMs = 5_000;
 
+/**
+ * Why the link to a peer is down.
+ *
+ * - `silent`: the peer does not respond at all.
+ * - `closed`: nothing is listening on the peer's port.
+ * - `rejected`: the peer responds, but does not accept this balancer.
+ * - `starting`: our own HAProxy has not started yet.
+ * - `unloaded`: our own HAProxy has not loaded the peer's certificate.
+ */
 type Failure = LinkFailure | "starting" | "unloaded";
 
 interface Options {
 	readonly identity: LinkIdentity;
 	readonly clock: Clock;
-	/** Whether the link has worked before. If so, it is used from the start. */
+	/** Whether the link to this peer has worked before. If so, it counts as up even before the first probe. */
 	readonly isProven: boolean;
 	/** Returns whether the running HAProxy has loaded the peer's certificate; undefined until HAProxy has replied. */
 	readonly isLoaded: () => boolean | undefined;
+	/** Called when `isUp` changes. */
 	readonly onChange: () => void;
-	/** Called when the machine has been silent for a while, or has left the cluster while it was silent. */
+	/** Called when the machine has not responded for `graceMs`, or has left the cluster while it was not responding. */
 	readonly onLost: () => void;
 }
 
-/** Monitors the mTLS link to one machine, on behalf of all instances on that machine. */
+/** Monitors the mTLS link to the balancer on one other machine. The result applies to all instances on that machine. */
 export class PeerWatch {
 	readonly peer: Peer;
 	readonly #options: Options;
 	readonly #probe: LinkProbe;
 	readonly #ended = new AbortController();
 	#failure: Failure | undefined;
+	/** When the link last went up or down. */
 	#sinceMs: number;
 
 	constructor(peer: Peer, options: Options) {
@@ -44,7 +55,7 @@ export class PeerWatch {
 		return this.#failure === undefined;
 	}
 
-	/** Resolves after `close`. */
+	/** Probes the peer once per second. Resolves after `close`. */
 	async run(): Promise<void> {
 		const { clock, onChange, onLost } = this.#options;
 		const { signal } = this.#ended;
@@ -59,7 +70,8 @@ export class PeerWatch {
 				onChange();
 			}
 
-			// Only silence counts as lost, because a balancer that has merely closed its port still finishes its requests.
+			// Only a peer that does not respond at all counts as lost. A balancer that has merely closed its port still
+			// finishes its open requests, so those connections must stay open.
 			const isLost = this.#failure === "silent" && this.#isPastGrace;
 			if (isLost && !wasLost) onLost();
 			wasLost = isLost;
@@ -68,7 +80,10 @@ export class PeerWatch {
 
 	async #check(): Promise<Failure | undefined> {
 		const isLoaded = this.#options.isLoaded();
-		if (isLoaded ?? this.#options.isProven) return this.#probe.check();
+
+		// While our HAProxy is still starting, assume that it will load the certificate of a peer that has worked before.
+		const canUseLink = isLoaded ?? this.#options.isProven;
+		if (canUseLink) return this.#probe.check();
 		return isLoaded === undefined ? "starting" : "unloaded";
 	}
 
@@ -76,6 +91,7 @@ export class PeerWatch {
 		return this.#options.clock.monotonicMs() - this.#sinceMs > graceMs;
 	}
 
+	/** Returns the problem to report if the link has been down for longer than `graceMs`. `self` is this machine. */
 	problem(own: Pick<Peer, "node" | "address">): ToolProblem | undefined {
 		if (this.#failure === undefined || !this.#isPastGrace) return undefined;
 
@@ -87,14 +103,14 @@ export class PeerWatch {
 				"the connection was refused",
 				`if ${node} has just started, wait; otherwise, ${openPortAdvice}`,
 			] as const,
-			refused: [
+			rejected: [
 				"the peer does not accept this balancer",
 				`check the log of ${node}, which may be cut off from the cluster`,
 			] as const,
 			starting: ["HAProxy has not started yet", "wait; if this persists, check the log"] as const,
 			unloaded: [
-				"HAProxy has not loaded its certificate",
-				"check the log; an older template must be ejected again",
+				"HAProxy has not loaded the peer's certificate",
+				"check the log; if you use a template that was ejected from an older version, eject it again",
 			] as const,
 		}[this.#failure];
 
@@ -103,8 +119,8 @@ export class PeerWatch {
 	}
 
 	/**
-	 * Closes the watch because the peer is no longer a member. A silent peer counts as lost, because the leader may
-	 * remove a failed server before `graceMs` is over.
+	 * Closes the watch because the peer is no longer a member. If the peer is not responding, it counts as lost
+	 * immediately, because the leader may remove a failed server from the cluster before `graceMs` is over.
 	 */
 	peerLeft(): void {
 		this.close();

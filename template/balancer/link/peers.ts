@@ -6,12 +6,16 @@ import type { Secret } from "../certificates/secret.ts";
 import { type FollowContext, followQuery } from "../sources/following.ts";
 import type { LinkCertificate } from "./identity.ts";
 
-/** The record that a balancer stores, encrypted, in its KV key. `nodeId` distinguishes machines with the same name. */
+/**
+ * The record that each balancer publishes, encrypted, under its node's KV key. `nodeId` distinguishes machines with the
+ * same name.
+ */
 interface PeerRecord extends LinkCertificate {
 	readonly nodeId: string;
 	readonly port: number;
 }
 
+/** A balancer that takes part in the mTLS link. */
 export interface Peer extends LinkCertificate {
 	readonly node: string;
 	/** Absent in files written by version 0.4.0. */
@@ -21,7 +25,10 @@ export interface Peer extends LinkCertificate {
 	readonly address: string | undefined;
 }
 
-/** Follows the certificates that balancers have published, and the members of the cluster. */
+/**
+ * Lists the balancers that take part in the mTLS link. It combines the certificates that they have published in the KV
+ * store with the addresses of their nodes in the catalog.
+ */
 export class PeerDirectory {
 	readonly #following: FollowContext;
 	/** The encrypted records, by node. */
@@ -32,7 +39,7 @@ export class PeerDirectory {
 		this.#following = following;
 	}
 
-	/** Resolves after the signal has been aborted. */
+	/** Keeps the records and the nodes up to date. Resolves after the signal has been aborted. */
 	async run(): Promise<void> {
 		const following = this.#following;
 		const { client, onChange } = following;
@@ -56,8 +63,9 @@ export class PeerDirectory {
 	}
 
 	/**
-	 * Returns the peers, including this balancer; undefined until the agent has responded. A known peer whose record
-	 * cannot be decrypted is kept unchanged, because the machines receive a rotated secret at different times.
+	 * Returns the peers, including this balancer; undefined until the agent has responded. If a record cannot be
+	 * decrypted, the peer's entry in `known` is used instead, because the machines receive a rotated secret at different
+	 * times.
 	 */
 	peers(secret: Secret, known: readonly Peer[]): readonly Peer[] | undefined {
 		if (this.#sealed === undefined || this.#nodes === undefined) return undefined;
@@ -73,12 +81,15 @@ export class PeerDirectory {
 		});
 	}
 
-	/** Returns whether a machine's key is known to have been deleted, which `disco cluster remove` does. */
+	/**
+	 * Returns whether a node's record is known to be absent, as it is after `disco cluster remove`. Returns false until
+	 * the agent has responded.
+	 */
 	isRemoved(node: string): boolean {
 		return this.#sealed?.has(node) === false;
 	}
 
-	/** Writes this balancer's key unless it is up to date. Errors: those of the client. */
+	/** Writes this balancer's record to the KV store unless it is up to date. Throws the client's errors. */
 	async publish(node: string, { name, certificate }: LinkCertificate, port: number, secret: Secret): Promise<void> {
 		const nodeId = this.#nodes?.get(node)?.ID;
 		if (nodeId === undefined || this.#sealed === undefined) return;
@@ -92,7 +103,8 @@ export class PeerDirectory {
 	}
 
 	/**
-	 * Decrypts a node's record. Records are encrypted so that permission to write keys is not enough to join the link.
+	 * Decrypts a node's record. Records are encrypted with the balancers' secret, so that write access to the KV store is
+	 * not enough to join the link.
 	 */
 	#decrypt(node: string, secret: Secret): PeerRecord | undefined {
 		const text = secret.open(this.#sealed?.get(node), routeKeys.links + node);

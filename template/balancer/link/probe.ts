@@ -4,17 +4,25 @@ import type { LinkIdentity } from "./identity.ts";
 import type { Peer } from "./peers.ts";
 
 /**
- * `silent`: no packet comes back. `closed`: nothing is listening. `refused`: something responds, but not as a peer
- * would.
+ * Why a probe has failed.
+ *
+ * - `silent`: no packet comes back.
+ * - `closed`: nothing is listening on the port.
+ * - `rejected`: something responds, but the TLS handshake fails or the response is not the expected 204.
  */
-export type LinkFailure = "silent" | "closed" | "refused";
+export type LinkFailure = "silent" | "closed" | "rejected";
 
-/** With one probe per second, these two attempts detect a lost machine within five seconds. */
+/**
+ * The timeouts of a probe's two attempts. With one probe per second, they detect a lost machine within five seconds.
+ */
 const timeoutsMs = [1_500, 2_000];
-/** The probe reconnects regularly, because a newly enabled firewall still lets existing connections through. */
+/**
+ * The probe reconnects after this many pings. A newly enabled firewall still lets existing connections through, so only
+ * a new connection would reveal it.
+ */
 const probesPerConnection = 10;
 
-/** Tests the mTLS link to one peer by connecting the way HAProxy would. */
+/** Tests the mTLS link to the balancer on one other machine (the peer), by connecting the way HAProxy would. */
 export class LinkProbe {
 	readonly #peer: Peer;
 	readonly #agent: Agent;
@@ -38,10 +46,12 @@ export class LinkProbe {
 
 	#ping(timeoutMs: number): Promise<LinkFailure | undefined> {
 		const { address: host, port } = this.#peer;
-		const headers = ++this.#count % probesPerConnection === 0 ? { connection: "close" } : {};
+		const shouldReconnect = ++this.#count % probesPerConnection === 0;
+		const headers = shouldReconnect ? { connection: "close" } : {};
+
 		return new Promise((resolve) => {
 			get({ host, port, headers, agent: this.#agent, signal: AbortSignal.timeout(timeoutMs) }, (response) =>
-				resolve(response.resume().statusCode === 204 ? undefined : "refused"),
+				resolve(response.resume().statusCode === 204 ? undefined : "rejected"),
 			).on("error", (error) => resolve(classifyError(errorCode(error) ?? "")));
 		});
 	}
@@ -54,5 +64,5 @@ export class LinkProbe {
 
 function classifyError(code: string): LinkFailure {
 	if (code === "ECONNREFUSED") return "closed";
-	return /^(?:ABORT_ERR|ETIMEDOUT|E\w+UNREACH|EPERM|EACCES)$/.test(code) ? "silent" : "refused";
+	return /^(?:ABORT_ERR|ETIMEDOUT|E\w+UNREACH|EPERM|EACCES)$/.test(code) ? "silent" : "rejected";
 }

@@ -6,6 +6,12 @@ import type { RouteInstance } from "../routes/instance.ts";
 import type { Claim } from "../routes/labels.ts";
 import type { RouteTable } from "../routes/types.ts";
 
+/**
+ * Builds the HAProxy servers for both ends of the mTLS link between balancers. The sending balancer connects to the
+ * balancer on the instance's machine, and names the instance in the TLS SNI. The receiving balancer has a "delivery"
+ * server with that name, which leads to the local container.
+ */
+
 export type LinkProtocol = keyof typeof serverLines | "tcp";
 
 /** The local servers to which this balancer delivers requests from other balancers, by backend. */
@@ -18,8 +24,8 @@ export function linkProtocol({ address, options }: Pick<Claim, "address" | "opti
 const shortHash = (value: unknown) => hash("sha256", JSON.stringify(value), "hex").slice(0, 16);
 
 /**
- * The name includes a hash of the labels, so that a sending balancer with outdated rules cannot reach a successor whose
- * labels require different rules.
+ * Returns the name of an instance's delivery server. It includes a hash of the instance's labels. If the container is
+ * replaced by one with different labels, a sending balancer that still applies the old rules therefore cannot reach it.
  */
 function deliveryName({ ID, Name, Meta, Tags }: RouteInstance, protocol: LinkProtocol): string {
 	const labels = Object.entries(Meta).sort(([a], [b]) => (a < b ? -1 : 1));
@@ -39,14 +45,15 @@ export function withLinkAddress(instance: RouteInstance): RouteInstance {
 }
 
 /**
- * Returns the options of a container's server, and a `mark` for the server's name, because a running server cannot
- * change its options. The cookie for sticky routes is set explicitly. HAProxy would derive it from the address, which
- * all instances behind one link share.
+ * Returns the HAProxy options for an instance's server, and a suffix for the server's name. The suffix changes with the
+ * options, because a running server cannot change its options and must be replaced under a new name.
  */
 export function linkServerOptions(instance: RouteInstance, protocol: LinkProtocol): { mark: string; options?: string } {
 	const { Link: link, Node, ID } = instance;
 	if (link === undefined) return { mark: "" };
 
+	// Set the cookie for sticky sessions explicitly. HAProxy would derive it from the server's address, which is the same
+	// for all instances behind one link.
 	const cookie = protocol === "tcp" ? "" : `cookie ${shortHash([Node, ID])} `;
 	if (link.way !== "linked") return { mark: "", options: `${cookie}${protocolOptions(protocol)}`.trim() };
 
@@ -56,8 +63,8 @@ export function linkServerOptions(instance: RouteInstance, protocol: LinkProtoco
 }
 
 /**
- * Returns whether a server is reached over the link. The balancer at the other end then checks whether it accepts
- * connections.
+ * Returns whether a server is reached over the link. In that case the balancer at the other end checks whether the
+ * instance accepts connections.
  */
 export const isLinked = ({ options = "" }: Server) => options.includes(" sni str(");
 
@@ -66,7 +73,8 @@ const protocolOptions = (protocol: LinkProtocol) => (protocol === "tcp" ? "" : s
 const serversByClaim = new WeakMap<Claim, readonly Server[]>();
 
 /**
- * Returns servers for the local containers that have a route or provide forward auth. A peer can reach nothing else.
+ * Returns the delivery servers for the local containers that have a route or provide forward auth. Other balancers can
+ * reach nothing else over the link.
  */
 export function buildDeliveries(table: RouteTable, authInstances: readonly RouteInstance[]): Deliveries {
 	const routed = [...table.routes.values()].flatMap(({ claims }) =>
@@ -83,7 +91,10 @@ export function buildDeliveries(table: RouteTable, authInstances: readonly Route
 	return { link_http: servers.filter((server) => !isTcp(server)), link_tcp: servers.filter(isTcp) };
 }
 
-/** Returns the servers for a local instance. With weight 0, they receive only the requests that select them by name. */
+/**
+ * Returns the delivery servers for an instance, if it is on this machine. They have weight 0, so they receive only the
+ * requests that select them by name.
+ */
 function deliveryServers(instance: RouteInstance, protocol: LinkProtocol): readonly Server[] {
 	if (instance.Link?.way !== "local") return [];
 

@@ -6,13 +6,16 @@ import type { RouteOption } from "./option.ts";
 import { invalid, parseList, union } from "./values.ts";
 
 /**
- * This name is matched against the connection's peer address, because a client behind a trusted proxy is known by its
- * own address.
+ * The one named network that is matched against the address of the TCP peer instead of the client's. It consists of
+ * proxies, and for requests from a trusted proxy, the client's address is that of the visitor behind it.
  */
 const peerNetworkName = "cloudflare";
 const stringList = sliceOf(stringType);
 
-/** A client must be in every one of these lists. */
+/**
+ * The value is a list of allow lists, because a route and each of its option sets can contribute one. A client must be
+ * in all of them.
+ */
 export const allow: RouteOption<readonly (readonly string[])[]> = {
 	label: "ALLOW",
 	example: "lan,203.0.113.0/24",
@@ -30,6 +33,8 @@ export const allow: RouteOption<readonly (readonly string[])[]> = {
 	describe: (lists) => `allow ${lists.map((list) => list.join(", ")).join(", and of these only ")}`,
 	fields(lists = []) {
 		const networks = (list: readonly string[]) => list.flatMap((name) => namedNetworks.get(name) ?? name);
+
+		// Templates get the first list that has only client addresses as `Allow`, and all other lists as `MoreAllow`.
 		const first = lists.find((list) => !list.includes(peerNetworkName));
 		const MoreAllow = lists
 			.filter((list) => list !== first)
@@ -37,6 +42,7 @@ export const allow: RouteOption<readonly (readonly string[])[]> = {
 				Clients: networks(list.filter((name) => name !== peerNetworkName)),
 				Peers: networks(list.filter((name) => name === peerNetworkName)),
 			}));
+
 		return { Allow: networks(first ?? []), MoreAllow };
 	},
 	types: { MoreAllow: sliceOf(structType("routes.AllowList", { Clients: stringList, Peers: stringList })) },

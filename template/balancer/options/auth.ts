@@ -5,7 +5,10 @@ import { isHtpasswdHash } from "./auth-users.ts";
 import type { RouteOption } from "./option.ts";
 import { namedValues, parseName, union } from "./values.ts";
 
-/** A user must be in every one of these lists, with the same password. */
+/**
+ * The value lists the names of user lists, because a route and each of its option sets can contribute one. A user must
+ * be in all of them, with the same password.
+ */
 export const auth: RouteOption<readonly string[]> = {
 	label: "AUTH",
 	example: "staff",
@@ -15,8 +18,10 @@ export const auth: RouteOption<readonly string[]> = {
 	refuses: "clients",
 	changesAccess: true,
 	unmetRequirement(names, { users }) {
-		// HAProxy allows 64 words per line, and each list takes three.
+		// All lists are checked on one line of HAProxy's configuration. A line can have 64 words, and each list takes
+		// three.
 		if (names.length > 10) return "its option sets use more than 10 user lists";
+
 		for (const name of names) {
 			const list = users.get(name) ?? { problem: "the key does not exist" };
 			if ("problem" in list) return `the users in ${routeKeys.users}${name} cannot be used: ${list.problem}`;
@@ -29,8 +34,12 @@ export const auth: RouteOption<readonly string[]> = {
 			const list = users.get(name);
 			return list === undefined || "problem" in list ? [] : list.users.map(([Name, Value]) => ({ Name, Value }));
 		});
+
+		// HAProxy checks most hashes itself. Those in the two `htpasswd` formats that it does not support are listed
+		// separately, for auth.lua.
 		const [Users = [], ...MoreUsers] = lists.map((list) => list.filter(({ Value }) => !isHtpasswdHash(Value)));
 		const htpasswdLists = lists.map((list) => list.filter(({ Value }) => isHtpasswdHash(Value)));
+
 		return {
 			Auth: names?.[0] ?? "",
 			Users,

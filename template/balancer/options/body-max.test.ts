@@ -13,7 +13,7 @@ test.each(
 });
 
 test.each(["", "0", "-1", "1,5MB", "2TB", "1e3", "MB", "1MB\nallow all"])("%j closes the route", (size) => {
-	expect(claims(size)[0]?.problem).toMatch(/^ROUTE_BODY_MAX: .* is not a size/);
+	expect(claims(size)[0]?.problem).toMatch(/^ROUTE_BODY_MAX: invalid value .*; expected a size/);
 });
 
 test("a template that was ejected without the option does not serve its routes", () => {

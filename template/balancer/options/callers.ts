@@ -15,6 +15,7 @@ export const callers: RouteOption<readonly string[]> = {
 	refuses: "clients",
 	worksWithTcp: true,
 	describe: (names) => `callers ${names.join(", ")}`,
-	// Callers are enforced by the map, which only HAProxy has.
+	// Callers are enforced by HAProxy's route map, so no template lines are needed. The empty template has no nginx
+	// section, which marks the option as unsupported with nginx.
 	template: "",
 };

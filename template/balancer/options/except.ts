@@ -11,6 +11,7 @@ export const except: RouteOption<readonly string[]> = {
 		if (paths.every((path) => plainPath.test(path) && !path.includes("//"))) return paths.toSorted();
 		throw wrongValue("a list of path prefixes, such as /admin");
 	},
+	// The prefixes from option sets and from the route itself all apply.
 	add: union,
 	refuses: "requests",
 	changesAccess: true,

@@ -2,7 +2,7 @@ import type { RouteOption } from "./option.ts";
 import { framingHeaders, invalid, parseList, union, wrongValue } from "./values.ts";
 
 const headersMax = 50;
-/** The balancer sets these headers on every request. */
+/** The balancer sets these headers on every request, so the forward auth service must not override them. */
 const balancerHeaders = /^(?:host|x-real-ip|x-forwarded-(?:for|host|proto))$/;
 
 export const forwardAuthHeaders: RouteOption<readonly string[]> = {
@@ -14,11 +14,13 @@ export const forwardAuthHeaders: RouteOption<readonly string[]> = {
 		if (names.length > headersMax) throw wrongValue(`a list of at most ${headersMax} headers`);
 		if (names.some((name) => !/^[a-z0-9][\w-]{0,99}$/.test(name))) throw wrongValue("a list of header names");
 
+		// Many applications treat `_` and `-` in header names alike, so reject both spellings.
 		const reserved = names.find((name) => framingHeaders.has(name) || balancerHeaders.test(name.replaceAll("_", "-")));
 		if (reserved !== undefined) throw invalid(`the header ${reserved} cannot be set`);
 		return names;
 	},
 	needs: "FORWARD_AUTH",
+	// The headers from option sets and from the route itself all apply.
 	add: union,
 	refuses: "clients",
 	changesAccess: true,

@@ -10,7 +10,8 @@ export const forwardAuthSends: RouteOption<readonly string[]> = {
 		if (names.some((name) => !/^[a-z0-9][\w-]{0,99}$/.test(name))) throw wrongValue("a list of header names");
 		return names;
 	},
-	// Host is always sent, and keeps the list from being empty.
+	// When lists are merged, only the headers in both are sent. Host is always sent anyway, and adding it keeps the
+	// result from being empty, which would mean no restriction.
 	add: (previous, later) => ["host", ...previous.filter((name) => later.includes(name))],
 	needs: "FORWARD_AUTH",
 	refuses: "clients",

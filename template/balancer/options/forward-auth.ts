@@ -5,10 +5,17 @@ import { namedValues, plainPath, union, wrongValue } from "./values.ts";
 interface AuthEndpoint {
 	readonly service: string;
 	readonly path: string;
-	/** Comma-separated path prefixes. The first one that matches is stripped from the path that the service sees. */
+	/**
+	 * Comma-separated path prefixes, from the label's optional `without PREFIXES` part. The first one that matches is
+	 * stripped from the request path that the auth service sees.
+	 */
 	readonly without?: string;
 }
 
+/**
+ * The value is a list, because a route and each of its option sets can contribute a service. A request must pass all of
+ * them.
+ */
 export const forwardAuth: RouteOption<readonly AuthEndpoint[]> = {
 	label: "FORWARD_AUTH",
 	example: "authelia/api/authz/forward-auth",
@@ -18,8 +25,8 @@ export const forwardAuth: RouteOption<readonly AuthEndpoint[]> = {
 		if (service === undefined) throw wrongValue("SERVICE/PATH, such as authelia/api/authz/forward-auth");
 		if (without === undefined) return [{ service, path }];
 
-		if (without.split(",").every((prefix) => plainPath.test(prefix) && !prefix.endsWith("/")))
-			return [{ service, path, without }];
+		const arePrefixesValid = without.split(",").every((prefix) => plainPath.test(prefix) && !prefix.endsWith("/"));
+		if (arePrefixesValid) return [{ service, path, without }];
 		throw wrongValue("SERVICE/PATH without PREFIXES, such as login/check without /shop,/store");
 	},
 	add: union,
@@ -32,8 +39,8 @@ export const forwardAuth: RouteOption<readonly AuthEndpoint[]> = {
 			Value: path,
 		}));
 
-		// The list stays empty unless it is needed, because routes that use this field are disabled under an older template
-		// that lacks it.
+		// Leave this list empty unless an endpoint has prefixes. An older ejected template does not know this field, and
+		// routes that give it a value are disabled under such a template.
 		const AuthPrefixes = logins?.some(({ without }) => without) ? logins.map(({ without = "" }) => without) : [];
 		return { AuthBackend: first?.Name ?? "", AuthPath: first?.Value ?? "", MoreLogins, AuthPrefixes };
 	},

@@ -5,6 +5,7 @@ import { framingHeaders, invalid, namedValues } from "./values.ts";
 /** Headers with their values. An empty value removes its header. */
 export type HeaderList = readonly { readonly Name: string; readonly Value: string }[];
 
+/** Validates one header from a label, and appends it to the headers from the route's other labels. */
 export function readHeader(Value: string, Name: string, previous: HeaderList = []): HeaderList {
 	if (framingHeaders.has(Name)) throw invalid("this header cannot be set");
 	// The error does not quote the value, which may be a secret.
@@ -12,6 +13,7 @@ export function readHeader(Value: string, Name: string, previous: HeaderList = [
 	return [...previous, { Name, Value }];
 }
 
+/** Merges two lists. If both have a header, the later value wins. */
 export function addHeaders(previous: HeaderList, later: HeaderList): HeaderList {
 	return [...new Map([...previous, ...later].map((header) => [header.Name, header])).values()];
 }

@@ -12,6 +12,7 @@ export const hold: RouteOption<number> = {
 	read(text) {
 		const seconds = parseSeconds(text);
 		if (!(seconds >= 0 && seconds <= 300)) throw wrongValue("a duration from 0s to 5m, such as 30s");
+		// The default is represented by undefined.
 		return seconds === holdSecondsDefault ? undefined : seconds;
 	},
 	worksWithTcp: true,

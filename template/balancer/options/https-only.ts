@@ -1,7 +1,7 @@
 import type { RouteOption } from "./option.ts";
 import { parseOnOff } from "./values.ts";
 
-/** This option is applied in routes/schemes.ts. */
+/** This option has no template lines, because routes/schemes.ts applies it by changing the route's addresses. */
 export const httpsOnly: RouteOption<true> = {
 	label: "HTTPS_ONLY",
 	example: "true",

@@ -1,6 +1,11 @@
 import template from "./left-to-others.ctmpl";
 import type { RouteOption } from "./option.ts";
 
+/**
+ * This option has no label. The balancer sets it on routes that it translates from Traefik's labels. `except` lists the
+ * path prefixes that belong to other routers. If `only` is not empty, it lists the only prefixes that this route
+ * serves.
+ */
 export const leftToOthers: RouteOption<Readonly<Record<"except" | "only", readonly string[]>>> = {
 	meaning: "returns 404 for the paths that Traefik would send to another router, or not route at all",
 	refuses: "requests",
@@ -11,15 +16,17 @@ export const leftToOthers: RouteOption<Readonly<Record<"except" | "only", readon
 };
 
 /**
- * Returns a regular expression that matches these path prefixes. Like Traefik, it merges slashes and decodes only
- * unreserved characters.
+ * Returns a regular expression that matches these path prefixes in a raw request path. Like Traefik, it treats repeated
+ * slashes as one, and accepts percent-encoding only for unreserved characters.
  */
 function prefixPattern(paths: readonly string[]): string {
 	const spellings = (character: string) => {
 		if (character === "/") return "/+";
-		return /[\w.~-]/.test(character)
-			? `(?:[${character}]|%(?i:${character.charCodeAt(0).toString(16)}))`
-			: `[${character}]`;
+
+		const isUnreserved = /[\w.~-]/.test(character);
+		const hexCode = character.charCodeAt(0).toString(16);
+		return isUnreserved ? `(?:[${character}]|%(?i:${hexCode}))` : `[${character}]`;
 	};
+
 	return paths.map((path) => `^${path.replaceAll(/./g, spellings)}`).join("|");
 }

@@ -8,10 +8,13 @@ export const limit: RouteOption<{ readonly requests: number; readonly seconds: n
 	example: "100/10s",
 	meaning: "rate-limits each client at each balancer; excess requests get 429",
 	read(text) {
+		// Accepts forms such as 100/10s, 10r/s and "1000 per day". A period without a number means one unit.
 		const [, requests = "0", period = ""] =
 			/^(\d{1,9})\s*(?:(?:r|req|requests?)\s*)?(?:\/|per )\s*(\S.*)$/i.exec(text) ?? [];
 		const seconds = parseSeconds(/^\d/.test(period) ? period : `1${period}`);
-		if (Number(requests) >= 1 && seconds >= 1 && seconds <= 24 * 3600) return { requests: Number(requests), seconds };
+
+		const isValid = Number(requests) >= 1 && seconds >= 1 && seconds <= 24 * 3600;
+		if (isValid) return { requests: Number(requests), seconds };
 		throw wrongValue("REQUESTS/TIME with a duration from 1s to 24h, such as 100/10s");
 	},
 	refuses: "requests",

@@ -36,7 +36,7 @@ import { traefik } from "./traefik.ts";
 import { use } from "./use.ts";
 import { weight } from "./weight.ts";
 
-/** All options, in the order in which they act on a request. */
+/** All route options, in the order in which they act on a request. */
 const list = {
 	traefik,
 	httpsOnly,
@@ -90,6 +90,8 @@ export const optionsIn = memoizeByObject(
 	(options: RouteOptions): Readonly<typeof allOptions> => allOptions.filter(({ key }) => options[key] !== undefined),
 );
 
+/** Returns whether a route admits only certain clients, for example by their address or a login. */
 export const isProtected = (options: RouteOptions) => optionsIn(options).some(({ refuses }) => refuses === "clients");
 
+/** Returns whether an option has template lines for nginx, or needs no template lines at all. */
 export const worksWithNginx = ({ template }: RouteOption<unknown>) => template?.includes('define "nginx ') ?? true;

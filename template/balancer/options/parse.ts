@@ -4,10 +4,13 @@ import { nearest } from "../../../lib/text/nearest.ts";
 import { allOptions, type RouteOptions } from "./list.ts";
 import { invalid } from "./values.ts";
 
-/** The labels of one route: `ROUTE` or `ROUTE_2`, and its options without that prefix. */
+/** The labels of one route, with their names in lower case. */
 export interface RouteLabels {
+	/** The name of the label that defines the route, such as `route` or `route_2`. */
 	readonly prefix: string;
+	/** The value of that label. */
 	addresses: string | undefined;
+	/** The values of the route's option labels, by their names without the prefix. */
 	readonly options: Map<string, string>;
 	problem?: string;
 }
@@ -20,29 +23,37 @@ export function optionNamed(name: string) {
 	);
 }
 
-/** Reads the options of one route, or of a set if the prefix is empty. Error: `ROUTE_INVALID`. */
+/**
+ * Parses the option labels of one route, or the lines of an option set if the prefix is empty. Error: `ROUTE_INVALID`.
+ */
 export function parseOptions({ options: labels, prefix }: Pick<RouteLabels, "options" | "prefix">): RouteOptions {
 	const options: Record<string, unknown> = {};
 	const fullLabel = (name: string) => (prefix === "" ? name : `${prefix}_${name}`.toUpperCase());
 
-	// The order of the labels must not change the name of a backend.
+	// Sort the labels, because backend names include a checksum of the options, which must not depend on the labels'
+	// order.
 	for (const name of [...labels.keys()].sort()) {
 		const text = labels.get(name) ?? "";
 		const { key = "", label = "", read } = optionNamed(name) ?? {};
+
+		// For a label such as `HEADER_*`, the rest of the name is a header name.
 		const wildcardPart = name.slice(label.length - 1).replaceAll("_", "-");
-		if (read === undefined || (label.endsWith("*") && !/^[a-z0-9][a-z0-9-]*$/.test(wildcardPart))) {
+		const hasInvalidWildcardPart = label.endsWith("*") && !/^[a-z0-9][a-z0-9-]*$/.test(wildcardPart);
+		if (read === undefined || hasInvalidWildcardPart) {
 			const known = allOptions.flatMap((option) => option.label?.toLowerCase() ?? []);
 			const suggestion = nearest(name, known);
-			throw invalid(
-				`${fullLabel(name)} is not an option${suggestion === undefined ? "" : `; did you mean ${fullLabel(suggestion)}?`}`,
-			);
+			const hint = suggestion === undefined ? "" : `; did you mean ${fullLabel(suggestion)}?`;
+			throw invalid(`${fullLabel(name)} is not an option${hint}`);
 		}
 
 		try {
 			options[key] = read(text.trim(), wildcardPart, options[key]);
 		} catch (error) {
 			if (!(error instanceof DiscoError)) throw error;
-			const reason = error.code === "VALUE_WRONG" ? `${quoteShort(text)} is not ${error.message}` : error.message;
+
+			// The message of a `VALUE_WRONG` error describes only what was expected.
+			const isWrongValue = error.code === "VALUE_WRONG";
+			const reason = isWrongValue ? `invalid value ${quoteShort(text)}; expected ${error.message}` : error.message;
 			throw invalid(`${fullLabel(name)}: ${reason}`);
 		}
 	}

@@ -20,5 +20,5 @@ export const probe: RouteOption<string | false> = {
 	describe: (path) => (path === false ? "no probes" : `probe ${withoutQuery(path)}`),
 };
 
-/** Removes the query from a path that people will see, because it may contain a secret. */
+/** Removes the query string from a path before it is displayed, because the query may contain a secret. */
 export const withoutQuery = (path: string) => path.replace(/\?.*/, "");

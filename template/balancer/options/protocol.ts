@@ -3,8 +3,8 @@ import template from "./protocol.ctmpl";
 import { wrongValue } from "./values.ts";
 
 /**
- * The options on HAProxy's server lines, by protocol. Certificates are not verified, because containers rarely have one
- * for their address.
+ * The options on HAProxy's `server` lines, by the protocol that the instance speaks. Certificates are not verified,
+ * because containers rarely have one for their IP address.
  */
 export const serverLines = { http: "", h2c: "proto h2", https: "ssl verify none sni var(txn.server_name)" };
 

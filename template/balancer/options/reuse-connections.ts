@@ -1,7 +1,10 @@
 import type { RouteOption } from "./option.ts";
 import { parseOnOff } from "./values.ts";
 
-/** This option's lines are in proxy/unsafe-methods.ctmpl. nginx needs none, because it always reuses connections. */
+/**
+ * The template lines for this option are in proxy/unsafe-methods.ctmpl. nginx needs none, because it always reuses
+ * connections.
+ */
 export const reuseConnections: RouteOption<true> = {
 	label: "REUSE_CONNECTIONS",
 	example: "true",

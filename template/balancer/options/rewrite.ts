@@ -7,7 +7,8 @@ export const rewrite: RouteOption<string> = {
 	example: "/",
 	meaning: "replaces the matched path, which is passed to the instance in `X-Forwarded-Prefix`",
 	read(text) {
-		if (!plainPath.test(text) || /\/\.\.?(?:\/|$)/.test(text)) throw wrongValue("a path such as / or /v2");
+		const hasDotSegment = /\/\.\.?(?:\/|$)/.test(text);
+		if (!plainPath.test(text) || hasDotSegment) throw wrongValue("a path such as / or /v2");
 		return text.endsWith("/") ? text : `${text}/`;
 	},
 	changesAccess: true,

@@ -5,7 +5,8 @@ import { parseOptions } from "./parse.ts";
 import { invalid } from "./values.ts";
 
 /**
- * A group of options that is defined once and shared by routes. If the set has a problem, those routes are disabled.
+ * A named group of route options that is stored in the KV store and shared by routes. If the set has a problem, the
+ * routes that use it are disabled.
  */
 export interface OptionSet {
 	readonly options: RouteOptions;
@@ -29,6 +30,7 @@ export function readAssignments(items: readonly string[]): Map<string, string> {
 		const [, rawName, value = ""] = /^([\w-]+)\s*=(.*)$/.exec(item.trim()) ?? [];
 		if (rawName === undefined) throw invalid(`option ${at + 1} must be OPTION=VALUE on a single line`);
 
+		// Option names may be written like labels, such as `ROUTE_BODY_MAX`, or like flags, such as `body-max`.
 		const name = rawName
 			.toLowerCase()
 			.replaceAll("-", "_")
@@ -40,7 +42,10 @@ export function readAssignments(items: readonly string[]): Map<string, string> {
 	return options;
 }
 
-/** Formats options as the value of a set's KV key. Error: `ROUTE_INVALID`. */
+/**
+ * Formats options as the value of a set's KV key. The lines are parsed again, which validates them and normalizes the
+ * names. Error: `ROUTE_INVALID`.
+ */
 export function formatOptionSet(options: ReadonlyMap<string, string>): string {
 	const lines = [...options].map(([name, value]) => `${name}=${value}`);
 	return [...readAssignments(lines)].map((pair) => `${pair.join("=")}\n`).join("");
@@ -54,15 +59,17 @@ export function optionSetLines(text: string): readonly string[] {
 }
 
 /**
- * Parses the value of a set's KV key. An import uses the lines `problem` and `warning` to report what it could not
- * translate.
+ * Parses the value of a set's KV key. Besides options, it may have `problem=` and `warning=` lines, with which
+ * `disco routes import` records what it could not translate.
  */
 export function parseSet(text: string): OptionSet {
 	try {
 		const labels = readAssignments(optionSetLines(text));
 		const [problem, warning] = ["problem", "warning"].map((name) => {
 			const value = labels.get(name) ?? "";
-			return labels.delete(name) ? showInvisible(value) || `${name} is set` : undefined;
+			const wasPresent = labels.delete(name);
+			if (!wasPresent) return undefined;
+			return showInvisible(value) || `${name} is set`;
 		});
 
 		if (labels.has("redirect_from")) throw invalid("redirect_from applies to a single route, so it cannot be in a set");

@@ -13,6 +13,7 @@ export const strip: RouteOption<readonly string[]> = {
 	},
 	changesAccess: true,
 	describe: (prefixes) => `strip ${prefixes.join(", ")}`,
+	// The pattern is a regular expression, so `.` and `+` are escaped by putting them in brackets.
 	fields: (prefixes = []) => ({ StripPattern: prefixes.join("|").replaceAll(/[.+]/g, "[$&]") }),
 	template,
 };

@@ -1,7 +1,7 @@
 import type { RouteOption } from "./option.ts";
 import { parseList, wrongValue } from "./values.ts";
 
-/** The settings from Traefik's static configuration that determine what its labels mean. */
+/** Records the settings from Traefik's static configuration that determine how its container labels are interpreted. */
 export const traefik: RouteOption<readonly string[]> = {
 	label: "TRAEFIK",
 	example: "tls,explicit",

@@ -2,6 +2,10 @@ import type { RouteOption } from "./option.ts";
 import template from "./use.ctmpl";
 import { parseList, parseName, union } from "./values.ts";
 
+/**
+ * Partials are the user's own template fragments. A partial may contain access rules, so this option counts as a
+ * protection.
+ */
 export const use: RouteOption<readonly string[]> = {
 	label: "USE",
 	example: "home",
@@ -11,6 +15,7 @@ export const use: RouteOption<readonly string[]> = {
 	add: union,
 	refuses: "clients",
 	changesAccess: true,
+	/** Option sets have been resolved by now, so each remaining name must be a partial. */
 	unmetRequirement(names, { partials }) {
 		const missing = names.find((name) => !partials.has(name));
 		return (

@@ -24,5 +24,5 @@ test.each([
 	["redirect_from", "www.example.com/shop"],
 	["redirect_from", "tcp://:80"],
 ])("refuses %s=%s", (name, text) => {
-	expect(() => read(name, text)).toThrow("is not");
+	expect(() => read(name, text)).toThrow("invalid value");
 });

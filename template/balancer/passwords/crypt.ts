@@ -16,16 +16,21 @@ export function matchesHash(password: Buffer, hash: string): boolean {
 	return actual.length === expected.length && timingSafeEqual(Buffer.from(actual), Buffer.from(expected));
 }
 
-/** Computes the digest of crypt(3) for `$5$` and `$6$`. */
+/**
+ * Computes the digest for the SHA-256 (`$5$`) and SHA-512 (`$6$`) schemes of crypt(3). The steps are those of the
+ * specification "Unix crypt using SHA-256 and SHA-512".
+ */
 function shaCrypt(algorithm: string, password: Buffer, salt: Buffer, rounds: number): Buffer {
 	const sha = (...parts: readonly Buffer[]) => digest(algorithm, Buffer.concat(parts), "buffer");
 	const repeated = (part: Buffer, count: number) => Array<Buffer>(count).fill(part);
 
+	// Compute the initial digest. `Buffer.alloc(length, bytes)` repeats the bytes to fill that length.
 	const alternate = sha(password, salt, password);
 	const start = [password, salt, Buffer.alloc(password.length, alternate)];
 	for (let bits = password.length; bits > 0; bits >>= 1) start.push(bits & 1 ? alternate : password);
 	let sum = sha(...start);
 
+	// Derive the two byte sequences that stand in for the password and the salt in each round.
 	const passwordBytes = Buffer.alloc(password.length, sha(...repeated(password, password.length)));
 	const saltBytes = Buffer.alloc(salt.length, sha(...repeated(salt, 16 + sum.readUInt8(0))));
 	const nothing = Buffer.alloc(0);
@@ -38,8 +43,9 @@ function shaCrypt(algorithm: string, password: Buffer, salt: Buffer, rounds: num
 }
 
 /**
- * Encodes a digest as crypt(3) does. Each group of four characters takes one byte from each third of the digest. The
- * order of the three rotates left for SHA-512, and right for SHA-256.
+ * Encodes a digest in the base64 variant of crypt(3). Each group of four characters encodes three bytes, one from each
+ * third of the digest. From group to group, the order of the three bytes rotates: left for SHA-512, and right for
+ * SHA-256.
  */
 function encode(sum: Buffer): string {
 	const third = Math.floor(sum.length / 3);
@@ -55,6 +61,7 @@ function encode(sum: Buffer): string {
 	return text + encodeBits(sum.readUIntLE(3 * third, remaining), remaining + 1);
 }
 
+/** Encodes `count` groups of six bits, starting with the lowest. */
 function encodeBits(bits: number, count: number): string {
 	return Array.from({ length: count }, (_, at) => alphabet[(bits >> (6 * at)) & 63]).join("");
 }

@@ -16,15 +16,16 @@ const connectionsMax = 1_024;
 const socketCheckMs = 2_000;
 
 interface Options {
-	/** The directory in which HAProxy finds its sockets. */
+	/** HAProxy's chroot directory, in which it finds its sockets. */
 	readonly jail: string;
 	readonly clock: Clock;
 	readonly log: Logger;
 }
 
 /**
- * Verifies slow password hashes for HAProxy. passwords.lua sends one line, `CLIENT HASH PASSWORD_IN_HEX`, and receives
- * the result as one line.
+ * Verifies passwords whose hashes are too slow for HAProxy to compute itself. HAProxy's script passwords.lua connects
+ * to a Unix socket and sends one line, `CLIENT_IP HASH PASSWORD_IN_HEX`. The reply is one line: `right`, `wrong`, or
+ * `unknown` if the password could not be verified.
  */
 export class PasswordService {
 	readonly #options: Options;
@@ -36,8 +37,8 @@ export class PasswordService {
 
 	/** Resolves after the signal has been aborted. Rejects if the socket cannot be opened. */
 	async run(signal: AbortSignal): Promise<void> {
-		// During a handover, another balancer replaces the socket. Reopen it, because that balancer may still fail, and
-		// either one can do the work.
+		// When a new balancer process takes over, it replaces our socket with its own. Put ours back, because the new
+		// process may still fail to start, and either process can verify passwords.
 		while (!signal.aborted) await this.#listenUntilReplaced(signal);
 	}
 
@@ -47,16 +48,19 @@ export class PasswordService {
 		server.maxConnections = connectionsMax;
 		server.on("error", (error) => log.debug(`routes: passwords: ${error.message}`));
 
-		// Listen on a temporary path, because closing a server removes its path, which by then may be a successor's socket.
+		// Listen on a temporary path and then rename it. Closing a server deletes the path that it was opened on, and the
+		// final path may belong to another balancer's socket by then.
 		const temporary = join(jail, `${randomBytes(3).toString("hex")}.sock`);
 		const path = join(jail, "hashes.sock");
 		try {
 			await once(server.listen(temporary), "listening");
-			// HAProxy connects as another user. The parent directory of its jail keeps all other users out.
+			// HAProxy connects as a different user. This mode is safe, because the jail's parent directory keeps all other
+			// users out.
 			chmodSync(temporary, 0o666);
 			const { ino } = statSync(temporary);
 			renameSync(temporary, path);
 
+			// Poll until the path no longer refers to our socket.
 			do await pause(untilBeatMs(socketCheckMs, clock), clock, signal);
 			while (!signal.aborted && statSync(path, { throwIfNoEntry: false })?.ino === ino);
 		} finally {
@@ -87,7 +91,9 @@ export class PasswordService {
 	}
 }
 
-/** Each hash gets a new thread, so that an idle balancer spends no memory on one. */
+/**
+ * Checks a password in a new worker thread. Threads are not reused, so that an idle balancer spends no memory on one.
+ */
 function matchesInThread(login: Login): Promise<boolean> {
 	const program = threadProgram(threadFile);
 	if (program === undefined) throw new DiscoError("THREAD_MISSING", `${threadFile} is missing; reinstall disco`);

@@ -1,20 +1,23 @@
 import { hash as digest } from "node:crypto";
 import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 
+/** The most logins in the queue, including the one that is being verified. */
 const waitingMax = 16;
-/** Keeps a single client that guesses passwords from filling the queue. */
+/** The most logins from one client in the queue, so that a client that guesses passwords cannot fill it. */
 const waitingPerClientMax = 4;
 const cachedMax = 4_096;
 
 export interface Login {
+	/** The client's IP address. */
 	readonly client: string;
 	readonly hash: string;
 	readonly passwordHex: string;
 }
 
+/** `right` and `wrong` say whether the password matches the hash. `unknown` means that it was not checked. */
 type Result = "right" | "wrong" | "unknown";
 
-/** Computes one hash at a time, so that logins take at most one CPU, and caches the results. */
+/** Verifies passwords one at a time, so that logins use at most one CPU, and caches the results. */
 export class PasswordVerifier {
 	readonly #matches: (login: Login) => Promise<boolean>;
 	readonly #cache = new BoundedMap<string, Result>({ entriesMax: cachedMax });
@@ -24,7 +27,7 @@ export class PasswordVerifier {
 		this.#matches = matches;
 	}
 
-	/** Returns `unknown` if the queue is full. Requests with the same password share one slot in the queue. */
+	/** Returns `unknown` if the queue is full. Logins with the same hash and password share one slot in the queue. */
 	async verify(login: Login): Promise<Result> {
 		const key = digest("sha256", `${login.hash} ${login.passwordHex}`, "base64");
 		const known = this.#cache.get(key) ?? this.#waiting.get(key)?.result;

@@ -6,18 +6,23 @@ import { numberedBackends } from "./map-entries.ts";
 import type { Snapshot } from "./snapshot.ts";
 
 /**
- * If a route's rules change because one replica has left, the other replicas may be stopping, too. The reload waits
- * this long for them.
+ * A route's rules are merged from its replicas, so they can change when one replica leaves. The other replicas may then
+ * be about to stop too, so the reload for the new rules is delayed by this long.
  */
 const departureMs = 3_000;
 const noOptions = parseServerOptions("");
 
+/** Counts the servers that receive requests. */
 const activeCount = (backend: Pick<BackendGoal, "servers"> | undefined) =>
 	backend?.servers.filter(takesRequests).length ?? 0;
 
-/** Decides which servers each backend of the running HAProxy process should have. It sends no commands. */
+/**
+ * Decides which servers each backend of the running HAProxy process should have; that is the backend's goal. It sends
+ * no commands itself.
+ */
 export class BackendGoals {
 	readonly #clock: Clock;
+	/** The goals by backend name. `source` is the snapshot's backend from which a goal was computed. */
 	readonly #goals = new Map<string, BackendGoal & { readonly source: RouteBackend | undefined }>();
 	#numbered: ReadonlyMap<number, string> = new Map();
 	#names: ReadonlySet<string> | undefined;
@@ -38,6 +43,7 @@ export class BackendGoals {
 	update({ backends, context, link }: Snapshot): readonly string[] {
 		const changed: string[] = [];
 
+		// The backends that deliver requests from other balancers to local containers.
 		for (const [name, servers] of Object.entries(link?.deliveries ?? {})) {
 			const before = this.#goals.get(name);
 			if (isDeepStrictEqual(before?.servers, servers)) continue;
@@ -46,16 +52,24 @@ export class BackendGoals {
 			changed.push(name);
 		}
 
+		// The backends of routes. Each route has a number, which stays the same when its backend's name changes.
 		for (const [number, name] of this.#numbered) {
 			const { route, backend } = backends.get(number) ?? {};
 			const before = this.#goals.get(name);
 			if (before !== undefined && before.source === backend) continue;
 
+			// A backend's name includes a checksum of its rules. If the running process has another name for this number, it
+			// still applies the previous rules, and may use only the instances that are compatible with them.
 			const served = backend?.name === name ? backend : route && previousBackend(name, route, context);
 			const isLoaded = served === backend;
-			const hasLostReplica = activeCount(served) === activeCount(backend) && activeCount(served) < activeCount(before);
-			if (!isLoaded && hasLostReplica) this.#noReloadUntilMs = this.#clock.monotonicMs() + departureMs;
 
+			// Delay the reload if a replica has left and the previous rules can still serve all the others.
+			const servesAllReplicas = activeCount(served) === activeCount(backend);
+			const hasLostReplica = activeCount(served) < activeCount(before);
+			if (!isLoaded && servesAllReplicas && hasLostReplica)
+				this.#noReloadUntilMs = this.#clock.monotonicMs() + departureMs;
+
+			// Until the new rules are loaded, the settings for cookies and held requests stay as they were.
 			this.#goals.set(name, {
 				source: backend,
 				servers: served?.servers ?? [],
@@ -67,6 +81,7 @@ export class BackendGoals {
 			});
 			changed.push(name);
 		}
+
 		return changed;
 	}
 

@@ -16,18 +16,23 @@ import { withConnectChecks } from "./connect-checks.ts";
 import { type Ejected, withEjections } from "./ejected-servers.ts";
 
 /**
- * The backend of a route. Its name is `route_NUMBER`, followed by checksums of its rules, if it has any. A process that
- * has not loaded these rules therefore has no backend of this name, and cannot serve the route without them.
+ * The HAProxy backend of a route. Its name is `route_NUMBER`, followed by checksums of the rules from the route's
+ * options, if it has any: `route_7_aCHECKSUM_oCHECKSUM`. An HAProxy process that has not loaded these rules therefore
+ * has no backend of this name, and cannot serve the route without them.
  */
 export interface RouteBackend {
 	readonly name: string;
 	readonly servers: readonly Server[];
-	/** The options of each server's line. */
+	/** The options that every `server` line of this backend has. */
 	readonly serverLine: string;
+	/** The instances that outlier ejection has taken out of rotation. */
 	readonly ejected?: Ejected;
 }
 
-/** Returns the name of a backend without rules, such as a spare one. */
+/**
+ * Returns the name of a backend without rules. Spare backends, which let new routes start without a reload, have such
+ * names.
+ */
 export function spareName(number: number): string {
 	return `route_${number}`;
 }
@@ -38,15 +43,21 @@ export function backendNumber(backend: string): number | undefined {
 	return digits === undefined ? undefined : Number(digits);
 }
 
-/** Builds a route's backend from the claims that are compatible with the route's protocol and protection. */
+/**
+ * Builds a route's backend. Each claim is one instance's request to serve the route. An instance is included only if it
+ * uses the route's protocol, and the route has all the protection that the instance's labels require.
+ */
 export function buildBackend(route: Route, context: OptionContext, ejected?: Ejected): RouteBackend {
 	const { number, options, claims } = route;
 	const serving = claims.filter(
 		(claim) => isServing(claim) && claim.options.protocol === options.protocol && isProtectedBy(claim, options),
 	);
 
+	const accessChecksum = checksum("access", route, options, context);
+	const otherChecksum = checksum("other", route, options, context);
+
 	return {
-		name: `${spareName(number)}${checksum("a", route, options, context)}${checksum("o", route, options, context)}`,
+		name: `${spareName(number)}${accessChecksum}${otherChecksum}`,
 		servers: claimServers(serving, route, ejected),
 		...(ejected && { ejected }),
 		serverLine: serverLines[options.protocol ?? "http"],
@@ -54,19 +65,24 @@ export function buildBackend(route: Route, context: OptionContext, ejected?: Eje
 }
 
 /**
- * Returns the backend that serves a route under its previous rules, until HAProxy has loaded the new ones. It contains
- * only the instances that ask for the same access as the previous rules, or for less protection.
+ * Returns the backend that serves a route until HAProxy has loaded the route's new rules. `name` is the backend's name
+ * in the running process, which still applies the previous rules. The backend contains only the instances that require
+ * exactly the previous access rules, or less protection than those give.
  */
 export function previousBackend(name: string, route: Route, context: OptionContext): RouteBackend {
-	const access = /_a[0-9a-f]+/.exec(name)?.[0] ?? "";
-	const isLoaded = (options: RouteOptions) => checksum("a", route, options, context) === access;
-	const loaded = [...route.previousOptions, route.options].find(isLoaded);
+	// Find the options that the running process applies, by the access checksum in the backend's name.
+	const loadedChecksum = /_a[0-9a-f]+/.exec(name)?.[0] ?? "";
+	const matchesLoadedRules = (options: RouteOptions) => checksum("access", route, options, context) === loadedChecksum;
+	const loadedOptions = [...route.previousOptions, route.options].find(matchesLoadedRules);
+	const isCompatible = (claim: Claim) =>
+		matchesLoadedRules(claim.options) || (loadedOptions !== undefined && canServeWith(claim, loadedOptions));
 
-	const accepts = (claim: Claim) => isLoaded(claim.options) || (loaded !== undefined && canServeWith(claim, loaded));
-	// Callers are enforced by the map, which needs no reload, so the new callers already apply.
+	// `ROUTE_CALLERS` is enforced by HAProxy's map, which changes without a reload. The route's new callers therefore
+	// already apply, and each instance must accept them.
 	const { callers } = route.options;
-	const hasCallers = (claim: Claim) => isProtectedBy(claim, { ...claim.options, ...(callers && { callers }) });
-	const serving = route.claims.filter((claim) => isServing(claim) && accepts(claim) && hasCallers(claim));
+	const acceptsCallers = (claim: Claim) => isProtectedBy(claim, { ...claim.options, ...(callers && { callers }) });
+
+	const serving = route.claims.filter((claim) => isServing(claim) && isCompatible(claim) && acceptsCallers(claim));
 
 	return {
 		name,
@@ -76,27 +92,36 @@ export function previousBackend(name: string, route: Route, context: OptionConte
 }
 
 /**
- * Returns a checksum suffix for a backend's name. `a` covers the rules on who may reach an instance and how, and `o`
- * covers all other rules.
+ * Returns a checksum suffix for a backend's name, or an empty string if the route has no rules of this kind. `access`
+ * rules (suffix `_a`) control who can reach an instance and how. `other` rules (suffix `_o`) are all the rest.
  */
-function checksum(mark: "a" | "o", { address }: Route, options: RouteOptions, context: OptionContext): string {
+function checksum(kind: "access" | "other", { address }: Route, options: RouteOptions, context: OptionContext): string {
 	const rules = optionsIn(options)
-		.filter(({ changesAccess }) => mark === (changesAccess ? "a" : "o"))
+		.filter(({ changesAccess }) => kind === (changesAccess ? "access" : "other"))
 		.flatMap(({ key, fields }) => fields?.(options[key], context) ?? []);
-	if (mark === "a" && !address.scheme.startsWith("http")) rules.push({ Mode: "tcp" });
-	return rules.length === 0 ? "" : `_${mark}${hash("sha256", JSON.stringify([address, rules]), "hex").slice(0, 16)}`;
+	if (kind === "access" && !address.scheme.startsWith("http")) rules.push({ Mode: "tcp" });
+	if (rules.length === 0) return "";
+
+	const prefix = kind === "access" ? "_a" : "_o";
+	return prefix + hash("sha256", JSON.stringify([address, rules]), "hex").slice(0, 16);
 }
 
 function isServing({ problem, redirectTo }: Claim): boolean {
 	return problem === undefined && redirectTo === undefined;
 }
 
+/**
+ * Returns the servers for these claims. Instances that must not get new requests stay in the list, with weight 0 or in
+ * maintenance.
+ */
 function claimServers(claims: readonly Claim[], route: Route, ejected?: Ejected): readonly Server[] {
-	const [isUsed, standsBy] = [inUse(route), inStandby(claims)];
-	const instances = claims.map(({ instance, options }) => {
-		if (standsBy(instance)) return asStandby(instance, route);
+	const mayGetRequests = inUse(route);
+	const isOnStandby = inStandby(claims);
 
-		const weight = isUsed(instance) ? options.weight : 0;
+	const instances = claims.map(({ instance, options }) => {
+		if (isOnStandby(instance)) return asStandby(instance, route);
+
+		const weight = mayGetRequests(instance) ? options.weight : 0;
 		return weight === undefined ? instance : { ...instance, Weights: { Passing: weight, Warning: weight } };
 	});
 
@@ -106,8 +131,10 @@ function claimServers(claims: readonly Claim[], route: Route, ejected?: Ejected)
 }
 
 /**
- * Keeps new requests away from an instance. Weight 0 would still let sticky sessions through, so sticky routes use
- * maintenance instead. That requires probes, because only a probe can then find out whether the instance is listening.
+ * Keeps new requests away from an instance that `disco deploy` has put on standby. Weight 0 would still let sticky
+ * sessions through, so sticky routes put the server into maintenance instead. They do that only if probes are enabled,
+ * because HAProxy does not check a server in maintenance, so only a probe can find out whether the instance is
+ * listening.
  */
 function asStandby(instance: RouteInstance, { options }: Route): RouteInstance {
 	const movesSessions = options.sticky && options.probe !== false && instance.Status !== "critical";
@@ -117,8 +144,9 @@ function asStandby(instance: RouteInstance, { options }: Route): RouteInstance {
 }
 
 /**
- * Returns one gRPC server per active server, because HAProxy picks a random number below that count. gRPC calls cross
- * the link only if no instance can be reached directly.
+ * Returns the additional servers that offer HTTP/2 for gRPC. HAProxy picks one by a random number below the count of
+ * active servers, so there must be exactly that many. They lead only to instances that can be reached directly; gRPC
+ * calls cross the mTLS link only if there is no such instance.
  */
 function grpcServers(servers: readonly Server[]): readonly Server[] {
 	const active = servers.filter(takesRequests);
@@ -130,6 +158,7 @@ function grpcServers(servers: readonly Server[]): readonly Server[] {
 	});
 }
 
+/** Returns the HAProxy servers for these instances. Each name ends with a checksum that identifies the instance. */
 export function buildServers(instances: readonly RouteInstance[], protocol: LinkProtocol): readonly Server[] {
 	const byKey = new Map(instances.map((instance) => [`${instance.Node}\0${instance.ID}`, instance]));
 	const servers = selectInstances(instances.map(withLinkAddress)).instances.map(

@@ -25,18 +25,21 @@ interface ProxyPaths {
 	readonly master: string;
 }
 
-/** A balancer that `disco-template balancer` can run. */
+/** Describes a proxy that `disco-template balancer` can run with a built-in template: HAProxy or nginx. */
 export interface BuiltIn {
 	/** Its name in messages. */
 	readonly title: string;
 	/** Name of the rendered file. */
 	readonly file: string;
 	readonly template: string;
-	/** The files that the rendered file refers to, by name. */
+	/** The contents of other files that the rendered file refers to, by file name. */
 	readonly others: Readonly<Record<string, string>>;
-	/** Returns the command that checks a file. */
+	/** Returns the command that validates a configuration file. */
 	readonly check: (program: string, file: string) => readonly string[];
-	/** Returns additional keys for the `template` block, and the keys of the `exec` block. */
+	/**
+	 * Returns the settings for disco-template's own configuration: additional keys for the `template` block, and the keys
+	 * of the `exec` block that runs the proxy.
+	 */
 	blocks(paths: ProxyPaths): {
 		readonly template: Readonly<Record<string, unknown>>;
 		readonly exec: Readonly<Record<string, unknown>>;
@@ -44,8 +47,9 @@ export interface BuiltIn {
 }
 
 /**
- * Assembles the built-in template. Each placeholder, such as `template "haproxy backend"`, is replaced with the lines
- * that the options define for it.
+ * Assembles the built-in template from the main template and the fragments of the options and features. The main
+ * template has placeholder lines, such as `{{- template "haproxy backend" . }}`. Each is replaced with the contents of
+ * all `define` blocks of that name in the fragments, so that the result is a single file.
  */
 export function builtInTemplate({ kind, byName, namesOnly }: RoutesConfig): string {
 	const parts = [link, inside, ...allOptions.map(({ template = "" }) => template), byName ? names : ""];
@@ -55,10 +59,11 @@ export function builtInTemplate({ kind, byName, namesOnly }: RoutesConfig): stri
 	const fillPlaceholders = (text: string): string =>
 		text.replace(/^\{\{- template ("(?:haproxy|nginx) [a-z ]+") \. \}\}\r?\n/gm, (_, placeholder: string) => {
 			const matching = definitions.filter((definition) => definition.startsWith(placeholder));
-			return fillPlaceholders(
-				matching.map((lines) => lines.slice(lines.indexOf("\n") + 1, lines.lastIndexOf("{{- end }}"))).join(""),
-			);
+			// Strip each definition's `define` and `end` lines. Its body may contain placeholders too.
+			const bodies = matching.map((lines) => lines.slice(lines.indexOf("\n") + 1, lines.lastIndexOf("{{- end }}")));
+			return fillPlaceholders(bodies.join(""));
 		});
+
 	return fillPlaceholders(builtIns[kind].template);
 }
 
@@ -99,7 +104,7 @@ export const builtIns: Readonly<Record<RoutesConfig["kind"], BuiltIn>> = {
 		others: {},
 		check: checkNginx,
 		blocks: ({ program, file }) => ({
-			// Every change needs a reload, so the wait lets changes that arrive together share one.
+			// nginx needs a reload for every change, so wait briefly to let changes that arrive together share one reload.
 			template: { check: checkNginx(program, "{{.Src}}"), wait: "200ms:1s" },
 			exec: {
 				command: [program, "-e", "stderr", "-c", file],

@@ -3,10 +3,17 @@ import type { HostCertificate } from "../certificates/index.ts";
 
 type ByName = ReadonlyMap<string, HostCertificate>;
 
-/** The lines of HAProxy's `crt-list`. Each line has its own certificate file. */
+/**
+ * The lines of HAProxy's `crt-list`. Each line has its own certificate file, and an SNI filter that says which host
+ * names it serves.
+ */
 export interface CertificateEntries {
-	/** By filter: a host, or a wildcard with its exceptions, such as `*.example.com !bank.example.com`. */
+	/**
+	 * The certificate for each filter. A filter is a host, or a wildcard with its exceptions, such as
+	 * `*.example.com !bank.example.com`.
+	 */
 	readonly entries: ByName;
+	/** Returns the filter of the line that serves a host. */
 	filterOf(host: string): string;
 }
 
@@ -19,8 +26,8 @@ const filterLengthMax = 8_000;
 const cache = new WeakMap<ByName, CertificateEntries>();
 
 /**
- * Gives all hosts that share a wildcard certificate a single entry, so that an additional host needs no file and no
- * command.
+ * Turns the certificates by host into `crt-list` entries. All hosts that share a wildcard certificate get a single
+ * entry, so that an additional host needs no new file and no Runtime API command.
  */
 export function certificateEntries(certificates: ByName): CertificateEntries {
 	const found = cache.get(certificates) ?? buildEntries(certificates);
@@ -42,15 +49,19 @@ function buildEntries(certificates: ByName): CertificateEntries {
 
 	const filters = new Map<string, string>();
 	for (const [wildcard, hosts] of siblings) {
-		const isShared = (host: string) => certificates.get(host)?.names?.includes(wildcard) === true;
-		const owner = certificates.has(wildcard) ? wildcard : hosts.find(isShared);
-		if (owner === undefined || !isShared(owner)) continue;
+		// Find the host whose wildcard certificate the entry will use. The wildcard's own route takes precedence.
+		const hasWildcardCertificate = (host: string) => certificates.get(host)?.names?.includes(wildcard) === true;
+		const owner = certificates.has(wildcard) ? wildcard : hosts.find(hasWildcardCertificate);
+		if (owner === undefined || !hasWildcardCertificate(owner)) continue;
 
-		const shares = (host: string) => certificates.get(host)?.pem === certificates.get(owner)?.pem;
-		// List the other hosts as exceptions. Otherwise, HAProxy prefers a wildcard with an ECDSA key to an exact name with
-		// an RSA key.
-		const filter = [wildcard, ...hosts.filter((host) => !shares(host)).sort()].join(" !");
-		if (filter.length <= filterLengthMax) for (const host of hosts.filter(shares)) filters.set(host, filter);
+		// List the hosts with other certificates as exceptions. Otherwise, HAProxy would prefer a wildcard with an ECDSA
+		// key to an exact name with an RSA key.
+		const hasSameCertificate = (host: string) => certificates.get(host)?.pem === certificates.get(owner)?.pem;
+		const exceptions = hosts.filter((host) => !hasSameCertificate(host)).sort();
+		const filter = [wildcard, ...exceptions].join(" !");
+		if (filter.length > filterLengthMax) continue;
+
+		for (const host of hosts.filter(hasSameCertificate)) filters.set(host, filter);
 	}
 
 	const filterOf = (host: string) => filters.get(host) ?? host;

@@ -5,21 +5,23 @@ import type { HostCertificate } from "../certificates/index.ts";
 import { certificateEntries, nameInFilter } from "./certificate-entries.ts";
 import type { ProxyFiles } from "./files.ts";
 
-/** Limits the certificates per pass, so that a thousand new ones do not delay server changes. */
+/** The most certificates that one call of `send` uploads, so that a thousand new ones do not delay server changes. */
 const certificatesPerPass = 20;
 
 /**
- * Keeps the certificates of a running HAProxy in sync with the wanted ones. Its maps are keyed by `crt-list` filter.
+ * Keeps the certificates of a running HAProxy up to date through its Runtime API. Certificates are identified by their
+ * filter in HAProxy's `crt-list`, which is a host, or a wildcard with its exceptions.
  */
 export class CertificateSync {
 	readonly #files: ProxyFiles;
 	readonly #log: Logger;
 	readonly #list: RuntimeCertificates;
-	/** The certificates that the running process has. */
+	/** The certificates that the running process has loaded or rejected, and that therefore need not be sent again. */
 	#sent = new Map<string, HostCertificate>();
-	/** The certificates that the next process will read from disk. */
+	/** The certificates that were on disk when the next process was about to start, and that it will therefore load. */
 	#atStart: ReadonlyMap<string, HostCertificate> = new Map();
 	#mayHaveStarted = false;
+	/** Why HAProxy rejected a certificate, by filter. */
 	readonly #refusals = new Map<string, string>();
 
 	constructor(files: ProxyFiles, tell: (command: string) => Promise<string>, log: Logger) {
@@ -29,14 +31,15 @@ export class CertificateSync {
 	}
 
 	/**
-	 * Called whenever the first process may be about to start. That process may read the files at any time after the
-	 * first call.
+	 * Called whenever the first process may be about to start. Only the first call records the files on disk, because the
+	 * process may read them at any time after that.
 	 */
 	beforeStart(): void {
 		if (!this.#mayHaveStarted) this.beforeReload();
 		this.#mayHaveStarted = true;
 	}
 
+	/** Records which certificates are on disk, where the new process will read them. */
 	beforeReload(): void {
 		this.#atStart = new Map(this.#files.written);
 	}
@@ -49,28 +52,30 @@ export class CertificateSync {
 		this.#atStart = new Map();
 	}
 
-	/** Finds out which certificates the running process has. Errors: those of the Runtime API. */
+	/** Finds out which certificates the running process has. Throws the Runtime API's errors. */
 	async read(): Promise<void> {
 		const files = this.#files;
 		await this.#list.read();
 
-		// If a file was replaced after the process started, the process may have read either version.
+		// If a file was replaced after the process started, the process may have read either version, so that certificate
+		// must be sent again.
 		const isCertain = ([filter, certificate]: [string, HostCertificate]) =>
 			this.#list.files.has(files.certificateFile(filter)) && files.written.get(filter) === certificate;
 		this.#sent = new Map([...this.#atStart].filter(isCertain));
 		this.#atStart = new Map();
 
 		// A reload between two commands can make HAProxy reject a certificate that the new process has already read from
-		// disk.
+		// disk. Such a rejection no longer applies.
 		for (const filter of this.#sent.keys()) this.#refusals.delete(filter);
 	}
 
 	/**
-	 * Sends the changed certificates, and deletes obsolete ones. Returns whether all were sent. Errors: those of the
-	 * Runtime API.
+	 * Sends the changed certificates, and deletes obsolete ones. Returns false if it stopped at `certificatesPerPass` and
+	 * must be called again. Throws the Runtime API's errors.
 	 */
 	async send(byHost: ReadonlyMap<string, HostCertificate>): Promise<boolean> {
 		const { entries } = certificateEntries(byHost);
+
 		let count = 0;
 		for (const [filter, certificate] of entries) {
 			if (this.#sent.get(filter) === certificate) continue;
@@ -80,6 +85,7 @@ export class CertificateSync {
 
 		for (const filter of new Set([...this.#sent.keys(), ...this.#list.files.values()])) {
 			if (entries.has(filter)) continue;
+
 			const file = this.#files.certificateFile(filter);
 			if (this.#list.files.has(file)) await this.#list.delete(file);
 			if (!this.#list.files.has(file)) {
@@ -88,11 +94,13 @@ export class CertificateSync {
 				continue;
 			}
 
-			// An entry that HAProxy does not delete shadows its replacement, so it must get the new certificate, too.
+			// HAProxy has kept the obsolete entry, as it does for its default certificate. That entry shadows its
+			// replacement, so it must get the new certificate too.
 			const name = nameInFilter(filter);
 			const successor = byHost.get(name) ?? [...entries].find(([each]) => nameInFilter(each) === name)?.[1];
 			if (successor !== undefined && this.#sent.get(filter) !== successor) await this.#sendOne(filter, successor);
 		}
+
 		return true;
 	}
 

@@ -1,18 +1,23 @@
 import { type Server, takesRequests } from "../../haproxy/index.ts";
 import { isLinked } from "../link/servers.ts";
 
-/** One failed connection takes the server out of rotation until a TCP check finds it listening again. */
+/**
+ * HAProxy server options with which one failed connection takes the server out of rotation, until a TCP check finds it
+ * listening again.
+ */
 const connectCheck =
 	"check observe layer4 error-limit 1 on-error mark-down rise 1 fall 1 inter 10s fastinter 200ms downinter 200ms";
 
 /**
- * Makes the hold time work for routes with several instances. HAProxy pauses between retries only while at most one
- * server is up, so two servers that refuse connections would use up all retries immediately. These checks mark such
- * servers as down.
+ * Adds health checks to a route's servers, so that requests can wait for an instance to start listening (the hold time)
+ * even if the route has several instances. Requests wait by retrying, but HAProxy pauses between retries only while at
+ * most one server is up. Two servers that refuse connections would therefore use up all retries immediately. The checks
+ * prevent that by marking such servers as down.
  *
- * The oldest server gets no check. That way a single instance costs nothing, and requests that wait during a reload
- * keep a server, even though the old process runs no checks. If there is a server behind the link, it takes this role
- * instead, because the other balancer does the pausing for it.
+ * The oldest active server gets no check, so it always stays up. That way a route with a single instance needs no
+ * checks, and requests that wait during a reload still have a server, even though the old process stops its checks. If
+ * a server is reached over the mTLS link, it takes this role instead, because the balancer at the other end pauses on
+ * its behalf.
  */
 export function withConnectChecks(
 	servers: readonly { readonly server: Server; readonly createIndex: number }[],
@@ -24,14 +29,17 @@ export function withConnectChecks(
 	const usesLink = byAge.some((server) => isLinked(server) && takesRequests(server));
 
 	return servers.map(({ server }) => {
-		if (isLinked(server) || !(usesLink || younger.has(server))) return server;
+		const needsCheck = !isLinked(server) && (usesLink || younger.has(server));
+		if (!needsCheck) return server;
 
-		// A check with an explicit port skips the TLS handshake. `add server` does not accept `no-check-ssl`.
+		// The check must not do a TLS handshake. The Runtime API's `add server` does not accept `no-check-ssl`, but an
+		// explicit check port has the same effect.
 		const line = server.options ?? serverLine;
 		const port = /\bssl\b/.test(line) ? String(server.port) : "";
 		const options = `${line} ${connectCheck} ${port && `port ${port}`}`.trim();
 
-		// A running server cannot change its options, so the checked server gets a different name.
+		// A running server cannot change its options, so the checked server gets a different name: `.checked` is inserted
+		// before the last part.
 		return { ...server, name: server.name.replace(/\.\w+$/, `.checked${port}$&`), options };
 	});
 }

@@ -16,8 +16,9 @@ import type { Snapshot } from "./snapshot.ts";
 const pollMs = 1_000;
 const idlePollMs = 6_000;
 const timeoutMs = 10_000;
+/** HAProxy counts as unresponsive once passes have been failing for this long. A reload explains shorter gaps. */
 const silenceMs = 2_000;
-/** The server in each backend that makes requests wait. */
+/** The placeholder server in each backend that makes requests wait while no instance is available. */
 const holdServer = "hold";
 
 /** The snapshot that is currently being applied to HAProxy, over one or more passes. */
@@ -29,23 +30,31 @@ interface Rollout {
 }
 
 /**
- * A reload lasts from the moment its map is written until a pass has checked which process is running. In between,
+ * A reload lasts from the moment its map file is written until a pass has checked which process is running. In between,
  * commands can reach either the old or the new process.
  */
 interface Reload {
+	/** False once the reload command has returned, while the check of the process is still to come. */
 	isRunning: boolean;
-	/** Whether addresses were closed during the reload. They may still be open in the new process. */
+	/**
+	 * Whether addresses were closed during the reload. The commands may have reached only the old process, so the
+	 * addresses may still be open in the new one.
+	 */
 	hasClosed: boolean;
 }
 
 /**
- * Applies the newest snapshot to a running HAProxy through its Runtime API. Each pass first closes addresses, then
- * changes servers, and only then opens addresses, so that an instance is never reachable by a path that should be
- * protected.
+ * Applies the newest snapshot of the desired state to a running HAProxy through its Runtime API.
+ *
+ * HAProxy finds the backend for a request in a map of addresses. An address is "open" if its map entry leads to
+ * instances, and "closed" if the entry rejects or redirects requests, or is deleted. The driver works in passes. Each
+ * pass first closes addresses, then changes servers, and only then opens addresses, so that an instance is never
+ * reachable by a path that should be protected.
  */
 export class RouteDriver {
 	readonly #config: RoutesConfig;
 	readonly #dependencies: ProxyDependencies;
+	/** Runs the passes and updates the servers. It calls back into this class before and after that update. */
 	readonly #target: Target;
 	readonly #map: RuntimeMap;
 	readonly #goals: BackendGoals;
@@ -55,7 +64,7 @@ export class RouteDriver {
 	#rollout: Rollout | undefined;
 	/** The last snapshot whose servers have reached HAProxy. */
 	#served: Snapshot | undefined;
-	/** Whether the map and the certificates of the running process are known. */
+	/** Whether the map and the certificates of the running process have been read. If not, the next pass reads them. */
 	#isRead = false;
 	#reload: Reload | undefined;
 	#reloads = 0;
@@ -93,18 +102,22 @@ export class RouteDriver {
 		});
 	}
 
-	/** Errors: those of `HaproxyClient`. */
+	/** Sends a Runtime API command, and returns the reply. Throws the errors of `HaproxyClient`. */
 	ask(command: string): Promise<string> {
 		const { haproxy, files } = this.#dependencies;
 		return haproxy.ask({ path: files.paths.socket }, command, timeoutMs);
 	}
 
+	/** Sets the desired state, and starts a pass to apply it. */
 	set(snapshot: Snapshot): void {
 		this.#wanted = snapshot;
 		this.#target.wake();
 	}
 
-	/** Writes the map for the backends in the rendered file. HAProxy may be started after the first call. */
+	/**
+	 * Called after the configuration file has been rendered. Writes the map file for the backends in that configuration,
+	 * which HAProxy reads when it starts or reloads. HAProxy may be started after the first call.
+	 */
 	async rendered(): Promise<void> {
 		const { files } = this.#dependencies;
 		if (this.#wanted === undefined) return;
@@ -117,8 +130,8 @@ export class RouteDriver {
 	}
 
 	/**
-	 * Tells the running process to forward requests to its successor once it is replaced, if the rendered file has the
-	 * sockets for that.
+	 * Sets a flag in the running process that makes it forward requests to its successor after the next reload or
+	 * restart. Does nothing if the rendered file lacks the `successor` backend that this needs.
 	 */
 	async announceSuccessor(): Promise<void> {
 		const { files, log } = this.#dependencies;
@@ -136,7 +149,10 @@ export class RouteDriver {
 		this.#target.reloaded();
 	}
 
-	/** Waits until a reload would not strand any held request. Returns whether it had to wait. */
+	/**
+	 * Waits until a reload would not strand any held request, which is a request that is waiting for an instance. Such a
+	 * request would stay with the old process, which gets no new servers. Returns whether it had to wait.
+	 */
 	async heldRequestsEnded(): Promise<boolean> {
 		const { clock, log } = this.#dependencies;
 		if (this.#target.status().error !== undefined || this.#rollout === undefined) return false;
@@ -145,7 +161,8 @@ export class RouteDriver {
 		if (delayMs > 0) await pause(delayMs, clock, this.#ended.signal);
 
 		const ask = (command: string) => this.ask(command);
-		// A held request needs a server that HAProxy already has, and that is not about to leave.
+		// A held request needs a server that HAProxy already has and that is not about to leave, so check both the applied
+		// and the desired snapshot.
 		const snapshots = () => [...new Set([this.#served, this.#wanted])];
 		const hasWaited = await heldRequestsEnded(snapshots, ask, clock, this.#ended.signal).catch((error: unknown) => {
 			log.warn(`reloading even though requests may be waiting: ${errorMessage(error)}`);
@@ -155,8 +172,8 @@ export class RouteDriver {
 	}
 
 	/**
-	 * Reloads HAProxy. No address is opened in the meantime, because the new process would miss the change. Errors: those
-	 * of `HaproxyMaster`.
+	 * Reloads HAProxy. No address is opened in the meantime, because the new process would miss the change. Throws the
+	 * errors of `HaproxyMaster`.
 	 */
 	async reload(): Promise<void> {
 		const { files, haproxy, log } = this.#dependencies;
@@ -182,15 +199,20 @@ export class RouteDriver {
 		}
 	}
 
-	/** Called when a different process replies. Returns the servers of each backend that are not instances. */
+	/**
+	 * Called when a new HAProxy process replies. Returns, for each backend, the servers that do not belong to instances
+	 * and must be left alone: the hold server, and any that the user's template adds.
+	 */
 	async #processChanged(backends: readonly string[]): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
 		this.#goals.processChanged(backends);
 		this.#isRead = false;
 		this.#version++;
 
-		const written = otherServers(await this.#dependencies.files.readRendered());
+		const userServers = otherServers(await this.#dependencies.files.readRendered());
+		const extraServers = (name: string) => new Set(userServers.get(name)).add(holdServer);
+
+		// Most backends have only the hold server, so they share one set.
 		const holdOnly = new Set([holdServer]);
-		const extraServers = (name: string) => new Set(written.get(name)).add(holdServer);
 		return new Map(backends.map((name) => [name, extraServers(name).size === 1 ? holdOnly : extraServers(name)]));
 	}
 
@@ -202,10 +224,12 @@ export class RouteDriver {
 	}
 
 	/**
-	 * Sends the map entries that do not lead to an instance, deletes obsolete ones, and sets the goals of the backends.
+	 * The first part of a pass. Sends the map entries that close addresses, deletes obsolete entries, and decides which
+	 * servers each backend should have.
 	 */
 	async #closeAddresses(): Promise<void> {
-		if (this.#reload?.isRunning === false && !this.#target.isCheckDue) this.#reload = undefined;
+		const isReloadOver = this.#reload?.isRunning === false && !this.#target.isCheckDue;
+		if (isReloadOver) this.#reload = undefined;
 		if (!this.#isRead) await this.#read();
 
 		const snapshot = this.#wanted;
@@ -214,33 +238,39 @@ export class RouteDriver {
 		const entries = mapEntries(snapshot, { backends: this.#goals.numbered, entries: this.#map.entries }, this.#config);
 		await this.#rereadOnFailure(async () => {
 			for (const [key, value] of this.#map.changedEntries(entries)) {
-				// An ACME order starts as soon as its challenge is served, so that entry must also wait for the end of a
-				// reload.
-				const opens = backendNumber(value) !== undefined || value.startsWith("acme:") || value === "known";
-				if (!opens) await this.#applyClosing(() => this.#map.set(key, value));
+				// Three kinds of values are left for `#openAddresses`: a route's backend; `known`, which admits a container or
+				// a delivery from another balancer; and `acme:`, because an ACME order starts as soon as its challenge is
+				// served, so the entry must not get lost in a reload.
+				const opensAddress = backendNumber(value) !== undefined || value.startsWith("acme:") || value === "known";
+				if (!opensAddress) await this.#applyClosing(() => this.#map.set(key, value));
 			}
 
-			// `known` entries are deleted first, so that the next container at that address waits instead of being rejected.
+			// Requests from a container wait until its IP address has a `known` entry. Delete those entries first, so that
+			// the next container with that address waits instead of being rejected while the other entries are being deleted.
 			const obsolete = [...this.#map.entries.keys()].filter((key) => !entries.has(key));
 			const rank = (key: string) => (this.#map.entries.get(key) === "known" ? 0 : 1);
 			for (const key of obsolete.sort((a, b) => rank(a) - rank(b)))
 				await this.#applyClosing(() => this.#map.delete(key));
 		});
 
-		// Add no servers yet. In the new process, they could be reached by a path that was closed only in the previous
-		// process.
+		// If addresses were closed during a reload, add no servers until it is over. In the new process, the servers could
+		// be reached by a path that was closed only in the old one.
 		if (this.#reload?.hasClosed) return;
 
 		this.#rollout = { snapshot, entries, isComplete: false };
 		for (const backend of this.#goals.update(snapshot)) this.#target.wake(backend);
 	}
 
+	/** Makes a map change that closes an address, and records that if a reload is in progress. */
 	#applyClosing(change: () => Promise<void>): Promise<void> {
 		if (this.#reload !== undefined) this.#reload.hasClosed = true;
 		return change();
 	}
 
-	/** Sends the map entries that lead to instances, and the certificates. */
+	/**
+	 * The last part of a pass, after the servers have been updated. Sends the map entries that open addresses, and the
+	 * certificates.
+	 */
 	async #openAddresses(): Promise<void> {
 		const rollout = this.#rollout;
 		this.#failure = undefined;
@@ -249,7 +279,9 @@ export class RouteDriver {
 
 		await this.#rereadOnFailure(async () => {
 			const changed = this.#map.changedEntries(rollout.entries);
-			// `known` entries are set last, because requests wait for them and then need the other entries.
+
+			// Set longer keys first, so that a shorter prefix does not briefly catch their requests. Set `known` entries
+			// last, because requests wait for them and then need the other entries.
 			const rank = ([key, value]: readonly [string, string]) => (value === "known" ? 0 : key.length);
 			for (const [key, value] of changed.sort((a, b) => rank(b) - rank(a))) {
 				if (this.#reload !== undefined) return;
@@ -264,7 +296,7 @@ export class RouteDriver {
 		this.#dependencies.activity.notify();
 	}
 
-	/** After a failed command, HAProxy's state is unknown, so the next pass reads it again. */
+	/** Runs `change`. If a command fails, HAProxy's state is unknown, so the next pass reads it again. */
 	async #rereadOnFailure(change: () => Promise<void>): Promise<void> {
 		try {
 			await change();
@@ -306,7 +338,10 @@ export class RouteDriver {
 		return !this.refuses && this.#dependencies.clock.monotonicMs() - sinceMs > silenceMs;
 	}
 
-	/** Changes whenever the information that this driver returns about the running process may have changed. */
+	/**
+	 * A counter that increases whenever the running process's backends, map or certificates may have changed, so that
+	 * callers can cache what they derive from them.
+	 */
 	get version(): number {
 		return this.#version;
 	}

@@ -1,8 +1,9 @@
 import { type Server, takesRequests } from "../../haproxy/index.ts";
 
 /**
- * The ejected instances of a route, by `serverSuffix`. The value is the evidence for the ejection, which is empty
- * during a trial.
+ * The instances of a route that outlier ejection has taken out of rotation because they fail, by the suffix of their
+ * server names. Each value describes the evidence for the ejection. It is empty if the instance is only ejected as a
+ * trial.
  */
 export type Ejected = ReadonlyMap<string, string>;
 
@@ -13,7 +14,8 @@ export function serverNameSuffix(serverName: string): string {
 
 /**
  * Puts the servers of ejected instances into maintenance, so that open requests finish and sticky sessions move
- * elsewhere. At least half of the servers stay active, even if other instances have left since the ejection.
+ * elsewhere. It ejects at most half of the active servers, even if other instances have left since the ejection was
+ * decided.
  */
 export function withEjections(servers: readonly Server[], ejected: Ejected | undefined): readonly Server[] {
 	if (ejected === undefined) return servers;
@@ -25,7 +27,10 @@ export function withEjections(servers: readonly Server[], ejected: Ejected | und
 	return servers.map((server) => (excluded.includes(server) ? { ...server, state: "maint" } : server));
 }
 
-/** The state alone does not show an ejection, because `disco deploy` also puts servers into maintenance. */
+/**
+ * Returns whether a server is in maintenance because it was ejected. Its state alone does not show that, because
+ * `disco deploy` also puts servers into maintenance.
+ */
 export function isEjected({ name, state }: Server, ejected: Ejected | undefined): boolean {
 	return state === "maint" && ejected?.has(serverNameSuffix(name)) === true;
 }

@@ -7,7 +7,10 @@ const titles = {
 const style =
 	"color-scheme:light dark;font:1rem/1.5 system-ui,sans-serif;max-width:36rem;margin:20vh auto 0;padding:0 1rem";
 
-/** The error pages for visitors. They reveal no software name and no address. Templates put them in single quotes. */
+/**
+ * The error pages for visitors. They reveal no software name and no address. The HTML must not contain single quotes,
+ * because the templates wrap it in them.
+ */
 export const errorPages = Object.entries(titles).map(([Status, title]) => ({
 	Status,
 	HTML: [

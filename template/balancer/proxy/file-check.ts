@@ -16,8 +16,8 @@ interface Options {
 }
 
 /**
- * Returns a function that has HAProxy or nginx check a configuration, and returns the reason if it is rejected. The
- * program's own message is only logged, because it may quote a password.
+ * Returns a function that validates a configuration with HAProxy or nginx, and returns the reason if it is rejected.
+ * That reason is visible to other users, so the program's own message, which may quote a password, is only logged.
  */
 export function fileCheck({ config, path, environment, log }: Options): (text: string) => Promise<string | undefined> {
 	const { title, check } = builtIns[config.kind];

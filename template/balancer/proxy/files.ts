@@ -15,16 +15,17 @@ export function routePaths(dataDir: string) {
 	const run = join(dataDir, "run");
 	return {
 		run,
+		/** The last known routes, with which the balancer can start while the agent is down. */
 		saved: join(dataDir, "routes.json"),
 		bans: join(dataDir, "bans.map"),
 		socket: join(run, "haproxy.sock"),
 		master: join(run, "master.sock"),
 		map: join(run, "routes.map"),
-		/** The copy of the rendered file that is being checked. */
+		/** A copy of the rendered configuration, which is used to validate it. */
 		check: join(run, "check.cfg"),
 		certificateList: join(run, "certificates.txt"),
 		certificates: join(run, "certificates"),
-		/** HAProxy's root directory after it has dropped its privileges. It contains only sockets. */
+		/** HAProxy's root directory (chroot) after it has dropped its privileges. It contains only sockets. */
 		jail: join(run, "jail"),
 	};
 }
@@ -32,8 +33,9 @@ export function routePaths(dataDir: string) {
 const ownerOnly = { mode: 0o600 };
 
 /**
- * Makes a socket's full path work inside the jail, too. HAProxy uses one address for its local peer, but binds to it
- * outside the jail and connects to it from inside.
+ * Makes a socket's full path work inside the chroot jail too, by recreating the jail's own path inside it and adding a
+ * symlink there. HAProxy needs that for its local peer, because it uses one address both to bind (outside the jail) and
+ * to connect (from inside).
  */
 function linkInsideJail(jail: string, socket: string): void {
 	const mirror = join(jail, jail);
@@ -44,16 +46,21 @@ function linkInsideJail(jail: string, socket: string): void {
 	if (!readdirSync(mirror).includes(socket)) symlinkSync(relative(mirror, join(jail, socket)), link);
 }
 
+/** The public members of `RouteFiles`, so that a simulation can replace the class. */
 export type ProxyFiles = Pick<RouteFiles, keyof RouteFiles>;
 
-/** Manages the files, besides the rendered one, that the balancer reads when it starts or reloads. */
+/**
+ * Manages the files that HAProxy or nginx reads when it starts or reloads, apart from the rendered configuration
+ * itself: the certificates, their list, and the route map.
+ */
 export class RouteFiles {
 	readonly paths: ReturnType<typeof routePaths>;
 	readonly #isJailed: boolean;
 	readonly #rendered: string;
 	#written = new Map<string, HostCertificate>();
-	/** The last certificates that were written completely, including their list. */
+	/** The last set of certificates that was written completely, including its list file. */
 	#complete: ReadonlyMap<string, HostCertificate> | undefined;
+	// The last contents of these two files, so that they are rewritten only when they change.
 	#list: string | undefined;
 	#map: string | undefined;
 
@@ -70,7 +77,8 @@ export class RouteFiles {
 		chmodSync(jail, 0o755);
 		if (this.#isJailed) linkInsideJail(jail, "limits.sock");
 
-		// Create these files, because the rendered file is first checked before any map has been written.
+		// Create these files if they are missing, because the configuration refers to them and is first validated before
+		// any map has been written.
 		appendFileSync(this.paths.map, "", ownerOnly);
 		appendFileSync(this.paths.bans, "", ownerOnly);
 	}
@@ -80,12 +88,15 @@ export class RouteFiles {
 		return readFile(this.#rendered, "utf8");
 	}
 
-	/** The certificates that are on disk, by filter. */
+	/** The certificates that are on disk, by their filter in HAProxy's `crt-list`. */
 	get written(): ReadonlyMap<string, HostCertificate> {
 		return this.#written;
 	}
 
-	/** Each filter has its own file, because HAProxy can add and delete entries, but cannot change their filters. */
+	/**
+	 * Returns the path of the certificate for a `crt-list` filter, which is a host, or a wildcard with its exceptions.
+	 * Each filter has its own file, because HAProxy can add and delete entries, but cannot change their filters.
+	 */
 	certificateFile(filter: string): string {
 		const name = nameInFilter(filter);
 		const unique = name === filter ? name : `${name.slice(0, 200)}+${hash("sha256", filter, "hex").slice(0, 16)}`;
@@ -102,7 +113,10 @@ export class RouteFiles {
 		this.#complete = certificates;
 	}
 
-	/** These files are not synced, because they are rewritten after a crash anyway. */
+	/**
+	 * Writes the certificates that have changed. The files are not flushed to disk, because they are rewritten after a
+	 * crash anyway.
+	 */
 	*#writePairs(certificates: ReadonlyMap<string, HostCertificate>): Steps<void> {
 		const temporary = join(this.paths.certificates, `.${process.pid}.tmp`);
 		for (const [filter, certificate] of certificates) {
@@ -114,6 +128,7 @@ export class RouteFiles {
 		}
 	}
 
+	/** Writes HAProxy's `crt-list`, and deletes the certificate files that are no longer in it. */
 	async #writeList(certificates: ReadonlyMap<string, HostCertificate>): Promise<void> {
 		const filters = [...certificates.keys()].sort();
 		const list = filters.map((filter) => `${this.certificateFile(filter)} ${filter}\n`).join("");

@@ -7,9 +7,9 @@ const pollMs = 100;
 const waitMsMax = 15_000;
 
 /**
- * Waits until no request is held for a route whose instances are gone, but at most for the default hold time. After a
- * reload, such a request would stay with the old process, which gets no new servers. Returns whether it had to wait.
- * Errors: those of `ask`.
+ * Delays a reload while HAProxy holds requests for a route that has no instance at the moment. After a reload, such a
+ * request would stay with the old process, which gets no new servers, so it would fail. Waits for at most 15 seconds,
+ * the default hold time. Returns whether it had to wait. Throws the errors of `sendCommand`.
  */
 export async function heldRequestsEnded(
 	snapshots: () => readonly (Snapshot | undefined)[],
@@ -21,16 +21,21 @@ export async function heldRequestsEnded(
 	const endMs = clock.monotonicMs() + waitMsMax;
 
 	while (!signal.aborted && clock.monotonicMs() < endMs) {
-		// Compare backends by number, because the running process may still have the name from the previous rules.
+		// Find the backends that may be holding requests. Identify them by number, because the running process may still
+		// know a backend by the name from its previous rules.
 		const holding = new Set<number | undefined>();
 		for (const { route, backend } of snapshots().flatMap((each) => [...(each?.backends.values() ?? [])])) {
-			if (!route?.isAvailable || route.redirectTo !== undefined || backend.servers.some(takesRequests)) continue;
-			// The link to a new machine needs this very reload, so waiting would only make more requests fail.
-			if (!route.claims.some(({ instance }) => instance.Link?.way === "down")) holding.add(backendNumber(backend.name));
+			const forwardsRequests = route?.isAvailable && route.redirectTo === undefined;
+			if (!forwardsRequests || backend.servers.some(takesRequests)) continue;
+
+			// The mTLS link to a new machine needs this very reload, so waiting for it would only make more requests fail.
+			const needsLink = route.claims.some(({ instance }) => instance.Link?.way === "down");
+			if (!needsLink) holding.add(backendNumber(backend.name));
 		}
 		if (holding.size === 0) break;
 
 		const counters = parseCounters(await ask(countersCommand));
+		// A row without a server has the totals of a backend.
 		const busy = counters.filter(({ server, open }) => server === undefined && open > 0);
 		if (!busy.some(({ backend }) => holding.has(backendNumber(backend)))) break;
 

@@ -2,8 +2,8 @@ import { type CertificateState, ownTokenPrefixes } from "../certificates/index.t
 import type { RouteRecord } from "./route-record.ts";
 
 /**
- * Groups the routes by host, for balancers whose configuration is organized that way. Under the other scheme, a route
- * redirects or rejects requests.
+ * Groups the routes by host, for proxies such as nginx whose configuration is organized that way. A route can also
+ * appear in the list of the other scheme, where it only redirects or rejects requests.
  */
 export function hostRecords(
 	routes: readonly RouteRecord[],
@@ -25,7 +25,8 @@ export function hostRecords(
 		ChallengePrefixes: ownTokenPrefixes(state, Name),
 		Certificate: certificateByHost.get(Name),
 		HTTP: onePerPath(hostRoutes, "http"),
-		// A protected HTTP path must not be reachable through a shorter path over HTTPS.
+		// Also list the HTTP routes that are protected or unavailable. Otherwise their paths could be reached over HTTPS
+		// through a route with a shorter path.
 		HTTPS: onePerPath(
 			hostRoutes.filter((route) => route.Scheme === "https" || route.Protected || !route.Available),
 			"https",

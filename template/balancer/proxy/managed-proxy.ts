@@ -14,9 +14,9 @@ import { type Publication, RoutePublisher } from "./publisher.ts";
 
 /** The state that HAProxy or nginx should have. */
 export interface DesiredState extends Publication {
-	/** Whether the state comes from the catalog rather than from saved routes. */
+	/** Whether the state comes from the catalog, rather than from the routes that were saved on disk. */
 	readonly isLive: boolean;
-	/** Whether the proxy's ports are free. */
+	/** Whether the proxy's ports are free. Until they are, nothing is rendered, so the proxy does not start. */
 	readonly hasPorts: boolean;
 	/** The time at which the state changes even without new input. */
 	readonly expiresAtMs: number;
@@ -24,19 +24,24 @@ export interface DesiredState extends Publication {
 
 /** The process of HAProxy or nginx. */
 export interface ProxyProcess {
+	/** Returns whether the process has been started. */
 	started(): boolean;
 	/** Starts the process, or sends it the reload signal if files have changed. */
 	rendered(changed: boolean): Promise<DiscoError | undefined>;
 }
 
 /**
- * Applies a desired state to HAProxy or nginx. Servers, routes and certificates go through HAProxy's Runtime API. The
- * state is also rendered into the configuration file, which is reloaded if anything else in it has changed.
+ * Applies a desired state to HAProxy or nginx. With HAProxy, servers, routes and certificates change through the
+ * Runtime API, without a reload. The state is also rendered into the configuration file, and the proxy is reloaded if
+ * anything else in that file has changed. nginx is reloaded for every change.
  */
 export class ManagedProxy {
 	readonly files: ProxyFiles;
 	readonly publisher: RoutePublisher;
-	/** Undefined for nginx, and for a passive balancer. */
+	/**
+	 * The client of HAProxy's Runtime API. Undefined for nginx, and for a passive balancer, which only reads and changes
+	 * nothing.
+	 */
 	readonly driver: RouteDriver | undefined;
 	readonly #config: RoutesConfig;
 	readonly #dependencies: ProxyDependencies;
@@ -46,11 +51,16 @@ export class ManagedProxy {
 	#loadedPorts: BoundPorts = new Map();
 	#desired: DesiredState | undefined;
 	/**
-	 * The state of the rendered file. `due` means that it will be loaded after the next rendering, even if that changes
-	 * nothing.
+	 * The state of the rendered configuration file.
+	 *
+	 * - `unstarted`: the proxy has not been started yet.
+	 * - `loaded`: the proxy runs with the current file.
+	 * - `loading`: a reload is in progress.
+	 * - `due`: the proxy must be reloaded after the next rendering, even if that does not change the file.
+	 * - `failed`: the last attempt has failed, and the proxy still runs with the previous file.
 	 */
-	#file: "unstarted" | "loaded" | "loading" | "due" | "refused" = "unstarted";
-	/** Returns false while the runner is still rendering the data from before a reload had to wait. */
+	#file: "unstarted" | "loaded" | "loading" | "due" | "failed" = "unstarted";
+	/** After a reload has waited and requested a new rendering, this returns false until that rendering has happened. */
 	#isRenderingFresh = () => true;
 	#reloadError: string | undefined;
 
@@ -66,46 +76,62 @@ export class ManagedProxy {
 		this.#partialCheck = new PartialCheck(dependencies.checkFile);
 	}
 
-	/** Wraps the template of the configuration file, so that it leaves out invalid partials. */
+	/**
+	 * Wraps the template of the configuration file, so that its output leaves out the user's partials (template
+	 * fragments) that the proxy rejects.
+	 */
 	useTemplate(template: Template): Template {
 		this.#template = template;
 		return withRepair(template, (text) => this.publisher.fileWork.run(() => this.#partialCheck.repair(text)));
 	}
 
+	/** The template that is in use, which may be the user's own, and the built-in one for comparison. */
 	get template(): { readonly text: string; readonly builtIn: string } {
 		return { text: this.#template?.text ?? this.#builtIn, builtIn: this.#builtIn };
 	}
 
+	/**
+	 * Sends a state to the running HAProxy, and publishes it for rendering. `isRetry` is set if the previous attempt has
+	 * not taken effect; the file is then rendered again even if nothing has changed.
+	 */
 	apply(desired: DesiredState, isRetry: boolean): void {
 		const hasNewPorts = desired.snapshot.inside?.ports.join() !== this.#desired?.snapshot.inside?.ports.join();
 		this.#desired = desired;
 		this.driver?.set(desired.snapshot);
 		if (!desired.hasPorts) return;
 
-		if (isRetry && this.#file === "refused") this.#file = "due";
+		if (isRetry && this.#file === "failed") this.#file = "due";
 		if (isRetry && this.#file !== "loading") this.publisher.repeat();
 
+		// Render immediately if the change cannot take effect through the Runtime API.
 		const hasRuntimeApi = this.driver?.status().process !== undefined;
-		this.publisher.publish(desired, !hasRuntimeApi || hasNewPorts || this.difference(desired) !== undefined);
+		const isUrgent = !hasRuntimeApi || hasNewPorts || this.difference(desired) !== undefined;
+		this.publisher.publish(desired, isUrgent);
 	}
 
 	/**
-	 * Describes a change that is still waiting for a reload. Runtime API commands are not covered, because the driver
-	 * retries and reports them.
+	 * Describes a change that is still waiting for a reload, or returns undefined if there is none. Runtime API commands
+	 * are not covered, because the driver retries and reports them.
 	 */
 	difference({ snapshot }: DesiredState): string | undefined {
 		if (this.#reloadError !== undefined) return this.#reloadError;
 
 		for (const { route, backend } of snapshot.backends.values()) {
-			if (this.driver?.knowsBackend(backend.name) !== false) continue;
-			return `HAProxy has not loaded the rules of ${route === undefined ? backend.name : routeAddressText(route.address)}`;
+			const isMissing = this.driver?.knowsBackend(backend.name) === false;
+			if (!isMissing) continue;
+
+			const name = route === undefined ? backend.name : routeAddressText(route.address);
+			return `HAProxy has not loaded the rules of ${name}`;
 		}
+
 		return this.#file === "due" ? "HAProxy has not loaded its new file" : undefined;
 	}
 
 	/** Called after each rendering. Starts the proxy, or reloads it if it needs the new file. */
 	async rendered(changed: boolean, process: ProxyProcess): Promise<DiscoError | undefined> {
 		const { driver } = this;
+
+		// HAProxy is already running, so the driver reloads it if necessary.
 		if (driver !== undefined && process.started()) {
 			if (!this.#isRenderingFresh()) return undefined;
 			if (changed || this.#file === "due") await this.#reload(driver);
@@ -113,6 +139,7 @@ export class ManagedProxy {
 			return undefined;
 		}
 
+		// This is the first start, or there is no driver, in which case `process` reloads the proxy with a signal.
 		await this.publisher.fileWork.run(async () => driver?.rendered());
 		if (driver !== undefined) this.#loadedPorts = boundPorts(await this.files.readRendered());
 		await driver?.announceSuccessor();
@@ -122,35 +149,51 @@ export class ManagedProxy {
 		return error;
 	}
 
+	/**
+	 * Validates the rendered file, waits until no held request would be stranded, and reloads HAProxy. If the file has
+	 * become outdated by then, it requests a new rendering instead, which leads to a second call that does not wait.
+	 */
 	async #reload(driver: RouteDriver): Promise<void> {
 		const mayWait = this.#file !== "due";
 		const snapshot = this.#desired?.snapshot;
 		this.#file = "loading";
 
-		const isChecked = !mayWait && this.#reloadError === undefined;
-		if (!isChecked && !(await this.#attempt(() => this.#check()))) return;
+		// On the second call, the first one has just validated the file, unless the reload is being retried after an error.
+		const needsValidation = mayWait || this.#reloadError !== undefined;
+		if (needsValidation) {
+			const isValid = await this.#attempt(() => this.#check());
+			if (!isValid) return;
+		}
 
-		const isOutdated = mayWait && ((await driver.heldRequestsEnded()) || this.#desired?.snapshot !== snapshot);
-		if (isOutdated && this.#desired !== undefined) {
-			// Render again, because the file lists the servers from before the wait, and other containers may have their
+		const hasWaited = mayWait && (await driver.heldRequestsEnded());
+		const hasNewSnapshot = mayWait && this.#desired?.snapshot !== snapshot;
+		if ((hasWaited || hasNewSnapshot) && this.#desired !== undefined) {
+			// Render again, because the file lists the servers from before the wait, and other containers may have their IP
 			// addresses by now.
 			this.#file = "due";
 			this.#isRenderingFresh = this.publisher.repeat();
-			this.apply(this.#desired, false);
-		} else if (await this.#attempt(() => this.#load(driver))) this.#markLoaded();
+			const isRetry = false;
+			this.apply(this.#desired, isRetry);
+			return;
+		}
+
+		const isLoaded = await this.#attempt(() => this.#load(driver));
+		if (isLoaded) this.#markLoaded();
 	}
 
 	/**
-	 * Checks the file in a separate process, because a failed reload is harmful. It counts toward mworker-max-reloads,
-	 * and HAProxy 3.2 then replaces its listeners on the next reload, which resets waiting connections. Error:
-	 * `HAPROXY_REFUSED`.
+	 * Validates the file in a separate process, because a failed reload is harmful: it counts toward
+	 * `mworker-max-reloads`, and HAProxy 3.2 then replaces its listeners on the next reload, which resets waiting
+	 * connections. Error: `HAPROXY_REFUSED`.
 	 */
 	async #check(): Promise<void> {
 		const text = await this.files.readRendered();
 		if ((await this.#dependencies.checkFile(text)) !== undefined) throw configRejectedError();
 	}
 
-	/** Errors: `HAPROXY_REFUSED`, and those of the driver. */
+	/**
+	 * Reloads HAProxy, unless the file adds a port that is in use. Errors: `HAPROXY_REFUSED`, and those of the driver.
+	 */
 	async #load(driver: RouteDriver): Promise<void> {
 		const ports = boundPorts(await this.files.readRendered());
 		const portProblem = await newPortProblem(ports, this.#loadedPorts, driver, this.#dependencies);
@@ -160,7 +203,10 @@ export class ManagedProxy {
 		this.#loadedPorts = ports;
 	}
 
-	/** Returns whether the work succeeded. If not, the previous process keeps running, and the reconcile loop retries. */
+	/**
+	 * Runs work that uses the proxy's files, and returns whether it succeeded. After a failure, the previous process
+	 * keeps running, and the reconcile loop retries.
+	 */
 	async #attempt(work: () => Promise<void>): Promise<boolean> {
 		try {
 			await this.publisher.fileWork.run(work);
@@ -169,7 +215,7 @@ export class ManagedProxy {
 			const message = errorMessage(error);
 			if (message !== this.#reloadError) this.#dependencies.log.error(message);
 			this.#reloadError = message;
-			this.#file = "refused";
+			this.#file = "failed";
 			return false;
 		}
 	}
@@ -191,7 +237,8 @@ export class ManagedProxy {
 	/** The problem that keeps the proxy from serving any route. */
 	get outage(): ToolProblem | undefined {
 		const haproxy = this.driver?.status();
-		if (this.#file === "unstarted" || (haproxy !== undefined && haproxy.process === undefined))
+		const hasNeverReplied = haproxy !== undefined && haproxy.process === undefined;
+		if (this.#file === "unstarted" || hasNeverReplied)
 			return { Code: "balancer-down", Text: `${builtIns[this.#config.kind].title} has not started yet` };
 
 		if (!this.driver?.isSilent) return undefined;

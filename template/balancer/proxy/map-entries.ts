@@ -25,9 +25,16 @@ const plainKey = memoizeByObject(({ key }: Route) => key.replace("https:", "http
 const challengeKey = memoizeByObject(({ host }: RouteAddress) => `http://${host}/.well-known/acme-challenge/`);
 
 /**
- * Builds the map from prefixes of `SCHEME://HOST/PATH/` to backends. In a value, any text after a colon is an argument
- * for the backend. A route whose rules are not loaded yet keeps its previous backend. If such a route is new and
- * protected, it is marked unavailable, so that no shorter path handles its requests.
+ * Builds HAProxy's route map, in which a request's `SCHEME://HOST/PATH/` is looked up by prefix. A value is the name of
+ * a backend, optionally followed by a colon and an argument for it. Besides the backends of routes, there are these
+ * values:
+ *
+ * - `https`: redirects to HTTPS.
+ * - `redirect:URL`: redirects to another address.
+ * - `unavailable` (HTTP) and `closed` (TCP): reject the request.
+ * - `acme:THUMBPRINT`: responds to an HTTP-01 challenge.
+ *
+ * The map also holds flags that the template looks up under keys with made-up schemes, such as `guarded://HOST/`.
  */
 export function mapEntries(snapshot: Snapshot, loaded: LoadedState, ports: PublicPorts): ReadonlyMap<string, string> {
 	const { table, backends, certificates, link, inside } = snapshot;
@@ -39,12 +46,16 @@ export function mapEntries(snapshot: Snapshot, loaded: LoadedState, ports: Publi
 		if (value !== undefined) entries.set(key, value);
 		if (address.scheme.startsWith("http") && guardsPaths(route)) entries.set(`guarded://${address.host}/`, "guarded");
 
+		// Add an entry for the other scheme, unless that has its own route.
 		if (address.scheme === "https") {
-			const plain = plainKey(route);
-			if (!table.routes.has(plain)) entries.set(plain, route.redirectTo === undefined ? "https" : (value ?? "https"));
+			// Plain HTTP is redirected to HTTPS, or straight to the target if the route itself redirects.
+			const httpAddressKey = plainKey(route);
+			const httpValue = route.redirectTo === undefined ? "https" : (value ?? "https");
+			if (!table.routes.has(httpAddressKey)) entries.set(httpAddressKey, httpValue);
 		} else if (address.scheme === "http" && (isProtected(route.options) || !route.isAvailable)) {
-			const secure = routeMapKey({ ...address, scheme: "https" });
-			if (!table.routes.has(secure)) entries.set(secure, "unavailable");
+			// Otherwise the path could be reached over HTTPS through a route with a shorter path.
+			const httpsAddressKey = routeMapKey({ ...address, scheme: "https" });
+			if (!table.routes.has(httpsAddressKey)) entries.set(httpsAddressKey, "unavailable");
 		}
 	}
 
@@ -52,9 +63,12 @@ export function mapEntries(snapshot: Snapshot, loaded: LoadedState, ports: Publi
 		if (route.address.wholePath !== undefined) coverTrailingSlash(route, entries);
 
 	if (inside !== undefined) addCallerEntries(entries, inside.access);
+
+	// For the mTLS link: the balancers that may connect, and the local TCP instances that they can reach.
 	for (const name of link?.members ?? []) entries.set(`peer://${name}/`, "member");
 	for (const { name } of link?.deliveries.link_tcp ?? []) entries.set(`link://${name}/`, "known");
 
+	// Respond to the HTTP-01 challenges for each HTTPS host, once an ACME account exists.
 	if (certificates.thumbprint === undefined) return entries;
 	const acmeValue = `acme:${certificates.thumbprint}`;
 	for (const { address } of table.routes.values()) {
@@ -66,14 +80,18 @@ export function mapEntries(snapshot: Snapshot, loaded: LoadedState, ports: Publi
 	return entries;
 }
 
-/** Returns whether a route rejects requests that could otherwise bypass it with a different spelling of the path. */
+/**
+ * Returns whether a route rejects some or all requests. Its host is then marked as guarded, so that HAProxy rejects
+ * ambiguous spellings of a path, which could otherwise bypass the route.
+ */
 function guardsPaths({ options, isAvailable }: Route): boolean {
 	return !isAvailable || isProtected(options) || options.except !== undefined || options.leftToOthers !== undefined;
 }
 
 /**
- * Applications treat `/admin` and `/admin/` alike, so a protected route for one of them also claims the other, and
- * rejects it.
+ * Applications treat `/admin` and `/admin/` alike. So if a route for exactly one of these paths is protected or
+ * unavailable, the other path gets the same map entry, instead of falling through to another route. The route's backend
+ * then rejects it.
  */
 function coverTrailingSlash({ address, options, isAvailable }: Route, entries: Map<string, string>): void {
 	if (isAvailable && !isProtected(options)) return;
@@ -85,6 +103,10 @@ function coverTrailingSlash({ address, options, isAvailable }: Route, entries: M
 	}
 }
 
+/**
+ * Returns the map value for a route, or undefined if it should have no entry yet. `desiredBackend` is the name that the
+ * route's backend has with its current rules.
+ */
 function entryValue(
 	route: Route,
 	wanted: string | undefined,
@@ -97,10 +119,19 @@ function entryValue(
 	if (!route.isAvailable) return refusal;
 	if (redirectTo !== undefined) return `redirect:${publicUrl(redirectTo, ports)}`;
 
-	const name = loaded.backends.get(number);
-	const current = loaded.entries.get(key);
-	if (name !== undefined && (name === wanted || backendNumber(current ?? "") === number)) return name;
-	return current !== undefined || isProtected(route.options) ? refusal : undefined;
+	// Use the loaded backend if it has the current rules. If it has older rules, keep it only if the address already
+	// leads there, because otherwise those rules may belong to a different route that had this number before.
+	const loadedBackend = loaded.backends.get(number);
+	const currentValue = loaded.entries.get(key);
+	if (loadedBackend !== undefined) {
+		const hasCurrentRules = loadedBackend === wanted;
+		if (hasCurrentRules || backendNumber(currentValue ?? "") === number) return loadedBackend;
+	}
+
+	// The route has to wait for a reload. If it is protected or the address already has an entry, reject its requests in
+	// the meantime, so that they do not fall through to a route with a shorter path.
+	const mustReject = currentValue !== undefined || isProtected(route.options);
+	return mustReject ? refusal : undefined;
 }
 
 export function publicUrl({ scheme, host, path }: RouteAddress, { httpPort, httpsPort }: PublicPorts): string {

@@ -6,7 +6,7 @@ interface Binding {
 	readonly frontend: string;
 }
 
-/** The TCP ports in the `bind` lines of HAProxy's configuration, each with one of its addresses. */
+/** The TCP ports in the `bind` lines of HAProxy's configuration, each with its frontend and one of its addresses. */
 export type BoundPorts = ReadonlyMap<number, Binding>;
 
 export function boundPorts(text: string): BoundPorts {
@@ -19,6 +19,7 @@ export function boundPorts(text: string): BoundPorts {
 			continue;
 		}
 		for (const address of value.split(",")) {
+			// Matches `*:80`, `:80`, `10.0.0.1:80` and `[::1]:80`, optionally after `ipv4@` or `ipv6@`, but no Unix sockets.
 			const [, host, port] = /^(?:ipv[46]@)?\*?\[?([\w.:-]*)\]?:(\d+)$/.exec(address) ?? [];
 			if (port !== undefined) ports.set(Number(port), { host: host || "0.0.0.0", frontend });
 		}
@@ -27,8 +28,9 @@ export function boundPorts(text: string): BoundPorts {
 }
 
 /**
- * Returns why a newly added port cannot be opened. HAProxy must not try to load such a file, because it pauses all
- * listeners of the running process for two seconds while it waits for the port.
+ * Returns why a port that a new configuration adds cannot be opened, or undefined if all can. HAProxy must not try to
+ * load such a configuration, because it pauses all listeners of the running process for two seconds while it waits for
+ * the port.
  */
 export async function newPortProblem(
 	wanted: BoundPorts,
@@ -38,10 +40,12 @@ export async function newPortProblem(
 ): Promise<string | undefined> {
 	for (const [port, { host, frontend }] of wanted) {
 		const failure = loaded.has(port) ? undefined : await listeningFailure(host, port);
-		// Ignore other errors, because HAProxy may have permissions that this process lacks.
+		// Only a port that is in use counts. Other errors may not apply to HAProxy, which can have permissions that this
+		// process lacks.
 		if (failure !== "EADDRINUSE") continue;
 
-		// A starting HAProxy may have read a newer file than the one that it was started for.
+		// HAProxy itself may be using the port: while it was starting, it may have read a newer file than the one that we
+		// know as loaded. `hasFrontend` returns undefined if HAProxy does not reply.
 		const isNewFrontend = ![...loaded.values()].some((binding) => binding.frontend === frontend);
 		const isOurs = isNewFrontend && (await hasFrontend(proxy, frontend));
 		if (isOurs) continue;

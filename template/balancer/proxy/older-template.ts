@@ -4,35 +4,53 @@ import { type Claim, withWarning } from "../routes/labels.ts";
 import { isPrivate, privateNetworks } from "../routes/private-names.ts";
 import { withPathsBelow } from "../routes/traefik-origins.ts";
 
-/** Every ejected template originally had these fields, so if one is missing, it was removed on purpose. */
+/**
+ * The template fields that the built-in template has had from the start. If a user's template lacks one of them, it was
+ * removed on purpose, so routes that use it are left alone.
+ */
 const originalFields =
 	/^(?:Allow|Auth|Users|AuthBackend|AuthPath|Limit\w+|Use|Rewrite|Protocol|Headers|Sticky|Compress|HoldSeconds)$/;
 
 /**
- * Returns a function that adapts claims, so that the template `text` can serve them safely. If the template lacks a
- * field that the built-in one uses, claims that need the field are refused, or only get a warning if the field protects
- * nothing. If the template does not support private names, those get an allow list.
+ * Users can "eject" the built-in template to get a copy that they edit. A copy from an older version ignores newer
+ * route options, which could leave a route unprotected.
+ *
+ * Returns a function that adapts claims (the instances' requests for routes), so that the template `text` can serve
+ * them safely. A claim that needs a field which the template lacks is disabled, or only gets a warning if the field
+ * does not affect access. If the template does not restrict private host names to private networks, routes with such
+ * names get an allow list instead.
  */
 export function adaptClaimsToTemplate(text: string, builtIn: string): (claims: readonly Claim[]) => readonly Claim[] {
 	if (text.startsWith(builtIn)) return (claims) => claims;
 
-	const [known, wanted] = [new Set(text.match(/(?<=\.)\w+/g)), new Set(builtIn.match(/(?<=\.)\w+/g))];
-	const ignored = allOptions.flatMap((option) =>
+	// Every word after a dot counts as a field that a template uses.
+	const templateFields = new Set(text.match(/(?<=\.)\w+/g));
+	const builtInFields = new Set(builtIn.match(/(?<=\.)\w+/g));
+	const isMissing = (field: string) =>
+		builtInFields.has(field) && !templateFields.has(field) && !originalFields.test(field);
+
+	// One entry for each missing field, with its option and the JSON of the value that it has if the option is not set.
+	const missingFields = allOptions.flatMap((option) =>
 		Object.entries(option.fields?.(undefined, emptyContext) ?? {})
-			.filter(([field]) => wanted.has(field) && !known.has(field) && !originalFields.test(field))
-			.map(([field, usual]) => ({ ...option, field, usual: JSON.stringify(usual) })),
+			.filter(([field]) => isMissing(field))
+			.map(([field, value]) => ({ ...option, field, defaultJson: JSON.stringify(value) })),
 	);
-	const allow = known.has("PrivateNetworks") ? undefined : [privateNetworks({})];
+	const allow = templateFields.has("PrivateNetworks") ? undefined : [privateNetworks({})];
 
 	const adapt = (claim: Claim): Claim => {
 		const { address, options, problem, redirectTo } = claim;
 		if (address === undefined || problem !== undefined || redirectTo !== undefined) return claim;
-		if (options.callers !== undefined && !known.has("HasCallers"))
+		if (options.callers !== undefined && !templateFields.has("HasCallers"))
 			return { ...claim, problem: "the balancer's template does not support callers; eject the template again" };
 
-		let result = allow && isPrivate({ address, options }) ? { ...claim, options: { ...options, allow } } : claim;
-		for (const { key, fields, field, usual, refuses, changesAccess, label } of ignored) {
-			if (options[key] === undefined || JSON.stringify(fields?.(options[key], emptyContext)[field]) === usual) continue;
+		const needsAllowList = allow !== undefined && isPrivate({ address, options });
+		let result = needsAllowList ? { ...claim, options: { ...options, allow } } : claim;
+
+		for (const { key, fields, field, defaultJson, refuses, changesAccess, label } of missingFields) {
+			if (options[key] === undefined) continue;
+			const hasDefaultValue = JSON.stringify(fields?.(options[key], emptyContext)[field]) === defaultJson;
+			if (hasDefaultValue) continue;
+
 			const reason = `needs .${field}, which the balancer's template lacks; eject the template again`;
 			if (refuses || changesAccess) return { ...claim, problem: `its protection ${reason}` };
 			result = withWarning(result, `${label === undefined ? "it" : `ROUTE_${label}`} ${reason}`);
@@ -41,6 +59,7 @@ export function adaptClaimsToTemplate(text: string, builtIn: string): (claims: r
 		return result;
 	};
 
-	const knowsWholePaths = known.has("WholePath") || text.includes("txn.path,/?)");
-	return (claims) => (knowsWholePaths ? claims : claims.map(withPathsBelow)).map(adapt);
+	// An older template cannot match exact paths, so such claims become prefix routes that reject the longer paths.
+	const matchesExactPaths = templateFields.has("WholePath") || text.includes("txn.path,/?)");
+	return (claims) => (matchesExactPaths ? claims : claims.map(withPathsBelow)).map(adapt);
 }

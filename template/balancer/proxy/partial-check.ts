@@ -2,12 +2,23 @@ import { failedPartialWord } from "../../functions/nested-template.ts";
 import { extractStructure } from "../../haproxy/index.ts";
 import type { Template } from "../../runner/index.ts";
 
+/**
+ * A partial is a fragment of configuration that the user adds to the built-in template. The template wraps each
+ * included partial in two comment lines, the first of which also gives the fallback to use if the partial is invalid:
+ *
+ *     # partial auth.tpl in route_3, or else: http-request deny deny_status 503
+ *     ...
+ *     # end of partial
+ *
+ * Shared partials, such as `frontend.tpl`, apply to all routes and have no "in BACKEND".
+ */
+
 /** A partial that was left out of the balancer's configuration. */
 export interface PartialFailure {
 	/** Name of its file. */
 	readonly name: string;
 	readonly reason: string;
-	/** The backends that reject all requests as a result; "all" means every HTTP backend. */
+	/** The backends that reject all requests as a result; `all` means every HTTP backend. */
 	readonly closes: ReadonlySet<string> | "all";
 	/** Whether the balancer keeps using the partial's previous text. */
 	readonly keepsPrevious: boolean;
@@ -20,32 +31,37 @@ interface Block {
 	readonly name: string;
 	/** Undefined for the partials that all routes share. */
 	readonly backend: string | undefined;
+	/** The configuration line that replaces the body if the partial is invalid. It may be empty. */
 	readonly fallback: string;
 	readonly body: string;
-	/** Why the partial could not be executed. */
+	/** Why the partial could not be rendered, if it failed as a template. */
 	readonly failure: string | undefined;
 }
 
-/** The substitute for a partial that the balancer rejects. */
+/** What is used in place of a partial that the proxy rejects. */
 interface Replacement {
+	/** `previous`: the partial's last working text. `fallback`: the line from the block's opening comment. */
 	readonly by: "previous" | "fallback";
 	readonly reason: string;
 }
 
+/** The replacements by partial name. */
 type Replacements = ReadonlyMap<string, Replacement>;
 
 const blockPattern = /^(\t*# partial (\S+)(?: in (\S+))?, or else:(.*))\n([\s\S]*?)(?=^\t*# end of partial$)/gm;
 const failurePattern = new RegExp(`^${failedPartialWord} (.*)$`, "m");
-/** Later partials may refer to what earlier ones define. */
+/** The order in which the shared partials are checked, because later ones may refer to what earlier ones define. */
 const sharedOrder = ["global.tpl", "frontend.tpl", "backend.tpl"];
 
 /**
- * Removes invalid partials from the balancer's configuration, so that they affect only the routes that they may
- * protect. It finds them by adding the partials one at a time, and having HAProxy or nginx check the file after each.
+ * Removes invalid partials from the proxy's configuration, so that one bad partial disables only the routes that use
+ * it, instead of the whole configuration. It finds them by adding the partials one at a time, and having HAProxy or
+ * nginx validate the file after each.
  */
 export class PartialCheck {
 	/** Returns why the program rejects a file; undefined if the file is valid. */
 	readonly #checkFile: (text: string) => Promise<string | undefined>;
+	/** The last configuration that was checked, without its server lines. Changes to servers need no new check. */
 	#checkedStructure: string | undefined;
 	#replacements: Replacements = new Map();
 	/** The bodies of the shared partials in the last file, by `head`. Undefined before the first file. */
@@ -75,6 +91,7 @@ export class PartialCheck {
 		this.#previous = new Map(shared.map((block) => [block.head, this.#effectiveBody(block, replacements)]));
 
 		const failures = collectFailures(blocks, replacements);
+		// Keep the same empty array while nothing fails, so that callers can detect changes by identity.
 		if (failures.length > 0 || this.#failures.length > 0) this.#failures = failures;
 		return repaired;
 	}
@@ -83,23 +100,34 @@ export class PartialCheck {
 		const check = (replacements: Replacements) => this.#checkFile(this.#compose(text, replacements));
 		if ((await check(new Map())) === undefined) return new Map();
 
+		// Start with every partial replaced by its fallback.
 		const present = new Set(blocks.map(({ name }) => name));
 		const names = new Set([...sharedOrder.filter((name) => present.has(name)), ...present]);
 		const found = new Map<string, Replacement>([...names].map((name) => [name, { by: "fallback", reason: "" }]));
-		// If the file is invalid even without partials, the error is elsewhere, and the balancer will report where.
+		// If the file is invalid even without partials, the error is elsewhere. Leave the file as it is, so that the
+		// proxy's own error is reported.
 		if ((await check(found)) !== undefined) return new Map();
 
+		// Restore one partial at a time, and replace it again if that makes the file invalid.
 		for (const name of names) {
 			const shared = blocks.filter((block) => block.name === name && block.backend === undefined);
 			found.delete(name);
-			const reason = shared.find(({ failure }) => failure !== undefined)?.failure ?? (await check(found));
+			const renderFailure = shared.find(({ failure }) => failure !== undefined)?.failure;
+			const reason = renderFailure ?? (await check(found));
 			if (reason === undefined) continue;
 
-			// Prefer the previous text, because a typo must not disable all sites of a running balancer.
+			// For a shared partial, prefer its last working text, because a typo must not disable all sites of a running
+			// balancer.
 			const hasPrevious = shared.length > 0 && this.#previous && this.#replacements.get(name)?.by !== "fallback";
-			if (!hasPrevious || (await check(found.set(name, { by: "previous", reason }))) !== undefined)
-				found.set(name, { by: "fallback", reason });
+			if (hasPrevious) {
+				found.set(name, { by: "previous", reason });
+				const previousWorks = (await check(found)) === undefined;
+				if (previousWorks) continue;
+			}
+
+			found.set(name, { by: "fallback", reason });
 		}
+
 		return found;
 	}
 
@@ -113,8 +141,10 @@ export class PartialCheck {
 	#effectiveBody({ head, name, backend, fallback, body, failure }: Block, replacements: Replacements): string {
 		const by = replacements.get(name)?.by;
 		if (by === "previous") return this.#previous?.get(head) ?? "";
-		const isReplaced = by === "fallback" || (backend !== undefined && failure !== undefined);
-		return isReplaced ? `\t${fallback}\n` : body;
+
+		// A route's partial that failed to render is replaced in that route only.
+		const hasFailedInRoute = backend !== undefined && failure !== undefined;
+		return by === "fallback" || hasFailedInRoute ? `\t${fallback}\n` : body;
 	}
 }
 
@@ -122,7 +152,7 @@ export class PartialCheck {
 export function withRepair(template: Template, repair: (text: string) => Promise<string>): Template {
 	return {
 		name: template.name,
-		// A reload of the source replaces the text.
+		// A getter, because the template's text changes when its source file is reloaded.
 		get text() {
 			return template.text;
 		},
@@ -152,6 +182,8 @@ function collectFailures(blocks: readonly Block[], replacements: Replacements): 
 		const key = `${name} ${reason}`;
 		const entry = failures.get(key) ?? { name, reason, closes: new Set<string>(), keepsPrevious };
 		failures.set(key, entry);
+
+		// Routes keep working if the previous text is used, or if the partial is simply omitted.
 		if (keepsPrevious || fallback === "" || entry.closes === "all") continue;
 		entry.closes = backend === undefined ? "all" : entry.closes.add(backend);
 	}

@@ -12,8 +12,8 @@ import type { Snapshot } from "./snapshot.ts";
 import { type RoutesRecord, TemplateData } from "./template-data.ts";
 
 /**
- * A change that HAProxy receives through its Runtime API is written to the files after this delay, together with any
- * later changes.
+ * A change that HAProxy receives through its Runtime API is not urgent for the files, so it is written after this
+ * delay, together with any later changes.
  */
 const batchDelayMs = 500;
 const retryMs = 5_000;
@@ -27,26 +27,40 @@ interface Options {
 	readonly passive: boolean;
 }
 
-/** The data that is published together. `saved` is undefined until the agent has responded. */
+/**
+ * The data that is published together. `saved` returns the routes to save for the next start, and is undefined until
+ * the agent has responded.
+ */
 export interface Publication {
 	readonly snapshot: Snapshot;
 	readonly machine: MachineState;
 	readonly saved: (() => SavedRoutes) | undefined;
 }
 
-/** Writes a snapshot's certificates to disk, and then passes the snapshot to the templates. */
+/**
+ * Hands the balancer's state to the template runner, which renders the proxy's configuration. It first writes the
+ * certificates that the configuration will refer to. The runner sees the state as one more dependency, like the result
+ * of a blocking query.
+ */
 export class RoutePublisher {
 	/** Serializes all work that writes the balancer's files or makes the balancer read them. */
 	readonly fileWork = new InOrder();
 	readonly #options: Options;
 	readonly #data: TemplateData;
 	readonly #waiters: Waiters;
+	/** The publication that is waiting to be written. */
 	#next: (Publication & { readonly repetition: number }) | undefined;
 	#timer: { readonly timer: Timer; readonly isUrgent: boolean } | undefined;
+	/** The data that templates currently get. */
 	#record: (RoutesRecord & { readonly repetition: number }) | undefined;
-	/** The runner skips a record that equals the last one, unless this number differs. */
+	/**
+	 * The runner does not render a record that equals the previous one. Each record therefore includes this counter,
+	 * which `forceRender` increments to make it differ.
+	 */
 	#repetition = 0;
+	/** The counter's value in the record that was last rendered. */
 	#renderedRepetition = 0;
+	/** The index of `#record` for the runner's blocking query. */
 	#version = 1;
 
 	constructor(options: Options) {
@@ -65,8 +79,8 @@ export class RoutePublisher {
 	};
 
 	/**
-	 * Returns the record for a rendering. `data` looks up the runner's copy, which may be older than the last
-	 * publication.
+	 * Returns the record for a rendering, and notes which one was used. `data` looks up the runner's copy of it, which
+	 * may be older than the last publication.
 	 */
 	read<Value>(data: (dependency: Dependency) => Value): Value {
 		const record = data(this.#dependency);
@@ -74,11 +88,15 @@ export class RoutePublisher {
 		return record;
 	}
 
-	/** `isUrgent` means that the change takes effect only once the file has been rendered. */
+	/**
+	 * Schedules a publication. Set `isUrgent` if the change takes effect only once the file has been rendered; it is then
+	 * written without delay.
+	 */
 	publish(publication: Publication, isUrgent: boolean): void {
 		this.#next = { ...publication, repetition: this.#repetition };
-		if (this.#timer !== undefined && (this.#timer.isUrgent || !isUrgent)) return;
-		this.#schedule(isUrgent ? 0 : batchDelayMs, isUrgent);
+
+		const isScheduledSoonEnough = this.#timer !== undefined && (this.#timer.isUrgent || !isUrgent);
+		if (!isScheduledSoonEnough) this.#schedule(isUrgent ? 0 : batchDelayMs, isUrgent);
 	}
 
 	/**
@@ -107,21 +125,26 @@ export class RoutePublisher {
 
 		try {
 			if (!passive) await files.writeCertificates(publication.snapshot.certificates.certificates);
+
 			this.#record = {
 				...this.#data.build(publication.snapshot, publication.machine),
 				repetition: publication.repetition,
 			};
 			this.#version++;
 			this.#waiters.wake();
+
 			if (!passive && publication.saved !== undefined) await saveRoutes(files.paths.saved, publication.saved());
 		} catch (error) {
 			log.error(`routes: cannot write to the data directory: ${errorMessage(error)}`);
+
+			// Retry later, with a newer publication if one has arrived.
 			this.#next ??= publication;
-			this.#schedule(retryMs, false);
+			const isUrgent = false;
+			this.#schedule(retryMs, isUrgent);
 		}
 	}
 
-	/** Saves the last change. */
+	/** Writes any pending publication, and stops the timer. */
 	async close(): Promise<void> {
 		await this.fileWork.run(() => this.#write());
 		this.#timer?.timer.cancel();

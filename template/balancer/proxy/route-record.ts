@@ -18,12 +18,15 @@ function optionFields(options: RouteOptions, context = emptyContext) {
 /** All routes without options share these values. */
 const defaultFields = optionFields({});
 
-/** Returns a backend as templates see it. Without a route, it has no address and the default options. */
+/**
+ * Returns a backend and its route as templates see them. A backend without a route, such as a spare one, has an empty
+ * address and the default options.
+ */
 export function routeRecord(backend: RouteBackend, route?: Route, context = emptyContext, redirectTo = "") {
 	const { name, servers, serverLine } = backend;
 	const { scheme = "", host = "", path = "", port = 0 } = route?.address ?? {};
-	const options =
-		route === undefined || optionsIn(route.options).length === 0 ? defaultFields : optionFields(route.options, context);
+	const hasOptions = route !== undefined && optionsIn(route.options).length > 0;
+	const options = hasOptions ? optionFields(route.options, context) : defaultFields;
 
 	return {
 		Backend: name,
@@ -38,6 +41,7 @@ export function routeRecord(backend: RouteBackend, route?: Route, context = empt
 		Mode: scheme === "tcp" || scheme === "tls" ? "tcp" : "http",
 		Available: route?.isAvailable ?? true,
 		RedirectTo: redirectTo,
+		// A regular expression for the path that also matches repeated slashes.
 		PathPattern: path.replace(/[.+]/g, "[$&]").replaceAll("/", "/+"),
 		Private: route !== undefined && isPrivate(route),
 		Protected: route !== undefined && isProtected(route.options),

@@ -15,7 +15,9 @@ export interface Snapshot {
 	/** The backends in use, by number. Backends of forward auth services have no route. */
 	readonly backends: ReadonlyMap<number, { readonly route: Route | undefined; readonly backend: RouteBackend }>;
 	readonly certificates: CertificateState;
+	/** The state of the mTLS link to other balancers, if it is enabled. */
 	readonly link?: (LinkState & { readonly deliveries: Deliveries }) | undefined;
+	/** The state of the internal names, if any route is restricted to certain callers. */
 	readonly inside?: InternalNamesState | undefined;
 }
 
@@ -39,11 +41,13 @@ export function buildSnapshot(
 
 	const backends = new Map<number, { route: Route | undefined; backend: RouteBackend }>();
 	for (const route of table.routes.values()) {
+		// A backend depends on its route, on the user lists if the route has basic auth, and on its ejected instances.
 		const before = previous?.backends.get(route.number);
-		const isSame = before?.route === route && (route.options.auth === undefined || previous?.context.users === users);
 		const ejected = ejectedOf?.(route.key);
-		const isCurrent = isSame && before.backend.ejected === ejected;
-		backends.set(route.number, isCurrent ? before : { route, backend: buildBackend(route, context, ejected) });
+		const hasSameUsers = route.options.auth === undefined || previous?.context.users === users;
+		const isUnchanged = before?.route === route && hasSameUsers && before.backend.ejected === ejected;
+
+		backends.set(route.number, isUnchanged ? before : { route, backend: buildBackend(route, context, ejected) });
 	}
 
 	for (const [service, number] of table.authServices) {

@@ -23,17 +23,19 @@ export type RoutesRecord = ReturnType<TemplateData["build"]>;
 const certificateFields = memoizeByObject(({ source, notAfterMs, pem }: HostCertificate) => ({
 	Source: source,
 	NotAfter: new Date(notAfterMs).toISOString(),
+	// Hash only the leaf certificate, so that the checksum reveals nothing about the private key.
 	Checksum: hash("sha256", pem.slice(0, pem.indexOf("-----END")), "hex").slice(0, 16),
 }));
 
 /**
- * Builds the records that templates see. Records of unchanged backends stay the same objects, so that templates need
- * not render them again.
+ * Builds the data that the balancer's templates see. The records of unchanged backends stay the same objects, so that
+ * templates need not render them again.
  */
 export class TemplateData {
 	readonly #config: RoutesConfig;
 	readonly #files: ProxyFiles;
 	readonly #cache = new WeakMap<RouteBackend, RouteRecord>();
+	/** The records of spare backends, which have no route yet and let new routes start without a reload. */
 	readonly #spares: RouteRecord[] = [];
 
 	constructor(config: RoutesConfig, files: ProxyFiles) {
@@ -42,6 +44,7 @@ export class TemplateData {
 	}
 
 	build(snapshot: Snapshot, machine: MachineState) {
+		// Backends are numbered from 1. A balancer that serves only services by name has none.
 		const length = this.#config.namesOnly ? 0 : snapshot.table.backendCount;
 		const backends = Array.from({ length }, (_, at) => this.#backend(at + 1, snapshot));
 		const routes = backends.filter(({ Address }) => Address !== "").sort((a, b) => (a.Key < b.Key ? -1 : 1));
@@ -54,7 +57,7 @@ export class TemplateData {
 			certificates,
 			balancer: {
 				...balancerRecord(this.#config, machine, snapshot),
-				// This is computed lazily, because HAProxy's template does not need it.
+				// Computed lazily, because only nginx's template needs it.
 				get Hosts() {
 					hosts ??= hostRecords(routes, certificates, snapshot.certificates);
 					return hosts;
@@ -88,7 +91,7 @@ export class TemplateData {
 	}
 }
 
-/** Returns the settings and paths as templates see them. */
+/** Returns the balancer's settings and paths as templates see them. */
 export function balancerRecord(config: RoutesConfig, machine?: MachineState, snapshot?: Snapshot) {
 	const { files: partials, checksum } = machine?.partials ?? readPartialDir(undefined);
 	const { bind, httpPort, httpsPort, tcpPorts, trustedProxies, user, accessLog, partialsFolder } = config;

@@ -47,9 +47,9 @@ test.each([
 	["cors=https://*.a.test", "list of origins"],
 	["cors=*,https://a.test", "list of origins"],
 	["cors=null", "list of origins"],
-	["redirect=//a.test", "is not a path"],
-	["redirect=/a b", "is not a path"],
-	["redirect=", "is not a path"],
+	["redirect=//a.test", "; expected a path"],
+	["redirect=/a b", "; expected a path"],
+	["redirect=", "; expected a path"],
 	["timeout=0s", "from 1s to 24h"],
 	["request_header_content_length=1", "cannot be set"],
 ])("the set %j closes its routes", (text, reason) => {

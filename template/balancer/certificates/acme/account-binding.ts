@@ -2,8 +2,9 @@ import { createHmac } from "node:crypto";
 import { ProviderVariables, secretBytes } from "../../dns/variables.ts";
 
 /**
- * Returns the External Account Binding for a new account (RFC 8555 §7.3.4), or undefined if its environment variables
- * are not set.
+ * Returns the External Account Binding (RFC 8555 §7.3.4), a signature with which some CAs link a new ACME account to an
+ * existing customer. Returns undefined if its environment variables are not set. `url` is the CA's `newAccount` URL,
+ * and `jwk` is the account's public key.
  */
 export function accountBinding(
 	environment: ProviderVariables["all"],

@@ -5,7 +5,9 @@ import type { Secret } from "../secret.ts";
 import type { KeyKind } from "../shared-key.ts";
 import { storeKeys } from "../store-keys.ts";
 
-/** Describes the key of the ACME account. Its public part is the thumbprint (RFC 7638). */
+/**
+ * Describes how the key of the ACME account is stored and created. Its `publicPart` is the key's thumbprint (RFC 7638).
+ */
 export const accountKind: KeyKind = {
 	key: storeKeys.account,
 	create() {
@@ -17,7 +19,7 @@ export const accountKind: KeyKind = {
 	},
 };
 
-/** Returns the keys that rotations have replaced, newest first. */
+/** Decrypts the account's previous keys, which `disco cluster rotate routes` has replaced, newest first. */
 export function retiredAccountKeys(account: JsonObject | undefined, secret: Pick<Secret, "open">): readonly string[] {
 	return asList(account?.["retired"]).flatMap((sealed) => secret.open(asString(sealed), storeKeys.account) ?? []);
 }
@@ -28,7 +30,8 @@ export function generateEcKey(): KeyObject {
 
 /** Returns the public key as a JWK, with its fields in the order that the thumbprint requires. */
 export function publicJwk(key: KeyObject): object {
-	// Take the curve point from the end of the DER form, because Node 20 can deadlock when it exports a new key as JWK.
+	// Take the coordinates from the last 64 bytes of the DER form, because Node 20 can deadlock when it exports a new key
+	// as JWK.
 	const point = createPublicKey(key).export({ type: "spki", format: "der" }).subarray(-64);
 	return { crv: "P-256", kty: "EC", x: point.toString("base64url", 0, 32), y: point.toString("base64url", 32) };
 }

@@ -1,13 +1,18 @@
 import { DiscoError } from "../../../../lib/errors.ts";
 import { showInvisible } from "../../../../lib/text/index.ts";
 
-/** A client for a CA, valid for as long as this balancer holds the lock. Its methods fail with an `AcmeError`. */
+/**
+ * A client for an ACME CA. It can be used for as long as this balancer holds the lock for ordering certificates. Its
+ * methods fail with an `AcmeError`.
+ */
 export interface Ca {
-	/** Creates an order and a private key for it. `replaces` is the renewal ID of the current certificate. */
+	/**
+	 * Creates an order and a private key for it. For a renewal, `replaces` is the `renewalId` of the current certificate.
+	 */
 	order(host: string, replaces: string | undefined): Promise<StartedOrder>;
 	/**
-	 * Continues an order from whatever state it is in, until the certificate is issued. `serve` passes an HTTP-01 token
-	 * to the balancers.
+	 * Continues an order from whatever state it is in, until the certificate is issued. For an HTTP-01 challenge, it
+	 * calls `serve` to make all balancers respond to the token.
 	 */
 	finish(host: string, order: StartedOrder, serve?: ServeToken): Promise<IssuedCertificate>;
 	/** Returns when a certificate should be renewed, or undefined if the CA does not offer renewal information. */
@@ -29,9 +34,11 @@ export interface IssuedCertificate {
 	readonly pem: string;
 	readonly notBeforeMs: number;
 	readonly notAfterMs: number;
+	/** The certificate's ID for ACME Renewal Information (RFC 9773). */
 	readonly renewalId: string | undefined;
 }
 
+/** The period in which the CA suggests renewing a certificate. */
 export interface RenewalWindow {
 	readonly startMs: number;
 	readonly endMs: number;
@@ -42,12 +49,12 @@ export interface RenewalWindow {
 /**
  * What a failure affects.
  *
- * - `authority`: every host, because the CA is down or rejects the account.
+ * - `ca`: every host, because the CA is down or rejects the account.
  * - `domain`: new certificates under the host's registered domain.
  * - `host`: only this order, which has failed.
- * - `pending`: only this order, which needs more time.
+ * - `pending`: only this order, which has not failed but needs more time.
  */
-export type FailureScope = "authority" | "domain" | "host" | "pending";
+export type FailureScope = "ca" | "domain" | "host" | "pending";
 
 const messageLengthMax = 400;
 

@@ -15,29 +15,38 @@ interface Dependencies {
 	readonly secret: Secret;
 	readonly clock: Clock;
 	readonly log: Logger;
-	/** Returns the place where a tracked record was published. Error: `DnsError`. */
+	/** Returns the target at which a tracked record was published. Error: `DnsError`. */
 	placeOf(name: string, zone: string | undefined): Promise<ChallengePlace>;
-	/** Removes the wildcard copies of a challenge's name. Error: `DnsError`. */
+	/** Removes the wildcard copies that were added for the challenge at `name`. Error: `DnsError`. */
 	removeCopies(name: string, copies: readonly DnsRecord[]): Promise<void>;
 }
 
 const retryMsMin = 10_000;
+/** A failed removal is retried until the record is this old. */
 const removalRetryMsMax = 7 * dayMs;
 
 /**
- * Writes a note about each TXT record to the KV store before adding the record. After a crash, any balancer can use the
- * notes to remove exactly our values.
+ * Adds temporary DNS records for DNS-01 challenges, and makes sure that they are removed again. These are the
+ * challenge's TXT records, and copies of any wildcard record that the TXT records would hide (see wildcard-copies.ts).
+ *
+ * Before a record is added, a tracking entry for it is written to the KV store. After a crash or a failed removal, any
+ * balancer can use these entries to remove exactly the records that we added. This is called a sweep.
  */
 export class ChallengeRecords {
 	readonly #deps: Dependencies;
+	/** The keys of the tracking entries whose records a running challenge needs. */
 	readonly #inUse = new Set<string>();
+	/** The sweeps in progress, by the key of their tracking entry. */
 	readonly #sweeps = new Map<string, Promise<void>>();
 
 	constructor(deps: Dependencies) {
 		this.#deps = deps;
 	}
 
-	/** Publishes values while `work` runs. A failed removal is retried later and does not fail the work. */
+	/**
+	 * Publishes these values as TXT records while `work` runs. A failed removal is retried later and does not fail the
+	 * work.
+	 */
 	async during(place: ChallengePlace, values: readonly string[], work: () => Promise<void>): Promise<void> {
 		const { records, clock } = this.#deps;
 		const { name, zone } = place;
@@ -48,7 +57,9 @@ export class ChallengeRecords {
 				const key = storeKeys.challenges + shortHash(`${name} ${value}`);
 				used.set(key, value);
 				this.#inUse.add(key);
-				// Wait for any sweep of this key, because a resumed order needs the very value that is being removed.
+
+				// Let any running sweep of this key finish first, or it could remove the value again. That can happen because a
+				// resumed order uses the same value as before.
 				await this.#sweeps.get(key);
 				await records.update([key], () => ({
 					[key]: { addedMs: clock.nowMs(), ...records.get(key), name, zone, value },
@@ -64,8 +75,8 @@ export class ChallengeRecords {
 	}
 
 	/**
-	 * Writes a note about the wildcard copies that `work` adds, and removes them afterwards. The note is sealed, so that
-	 * a forged one cannot delete addresses.
+	 * Tracks the wildcard copies that `work` adds, and removes them afterwards. The list of copies is encrypted and
+	 * authenticated, so that a forged entry in the KV store cannot make us delete address records.
 	 */
 	async withCopies(name: string, copies: readonly DnsRecord[], work: () => Promise<void>): Promise<void> {
 		const { records, secret, clock } = this.#deps;
@@ -82,6 +93,10 @@ export class ChallengeRecords {
 		}
 	}
 
+	/**
+	 * Removes wildcard copies, unless a tracked TXT record still exists below one of them. That record would hide the
+	 * wildcard, so the removal is postponed.
+	 */
 	async #releaseCopies(key: string, name: string, copies: readonly DnsRecord[]): Promise<void> {
 		const { records } = this.#deps;
 		const notes = [...records.keys()]
@@ -97,14 +112,14 @@ export class ChallengeRecords {
 		await this.#recordRemoval(key, failure);
 	}
 
-	/** Returns when the record that a key tracks should be removed. */
+	/** Returns when the records in a tracking entry should be swept. That is never while a challenge is using them. */
 	removalMs(key: string): number {
 		return this.#inUse.has(key)
 			? Number.POSITIVE_INFINITY
 			: (asNumber(this.#deps.records.get(key)?.["removeAtMs"]) ?? 0);
 	}
 
-	/** Removes a record that was left behind. */
+	/** Removes the DNS records in a tracking entry that was left behind. */
 	sweep(key: string): Promise<void> {
 		const sweep = this.#sweep(key).finally(() => this.#sweeps.delete(key));
 		this.#sweeps.set(key, sweep);
@@ -113,6 +128,7 @@ export class ChallengeRecords {
 
 	async #sweep(key: string): Promise<void> {
 		const { records, clock } = this.#deps;
+		// An update without changes rereads the entry, which another balancer may have changed.
 		await records.update([key], () => undefined);
 		if (this.removalMs(key) > clock.nowMs()) return;
 
@@ -124,14 +140,16 @@ export class ChallengeRecords {
 		if (sealed)
 			this.#deps.log.warn(`cannot decrypt the list of wildcard copies for ${name}; remove the copies manually`);
 
-		// Operators can write these keys too, so remove the value only if it looks like a challenge.
+		// Operators can edit these KV keys by hand, so remove the record only if it looks like a challenge. Otherwise, just
+		// delete the entry.
 		const isChallenge = /^\w[\w.-]*$/.test(name) && /^[\w-]{43}$/.test(value);
 		const remove = async () => (await this.#deps.placeOf(name, zone)).remove(value);
 		await this.#recordRemoval(key, isChallenge ? await catchDnsError(remove()) : undefined);
 	}
 
 	/**
-	 * Removes all values before updating any note, because notes cannot be written while the balancer is shutting down.
+	 * Removes all TXT records before updating any tracking entry. During a shutdown, writes to the KV store fail, and
+	 * that must not leave records behind.
 	 */
 	async #release(place: ChallengePlace, used: ReadonlyMap<string, string>): Promise<void> {
 		const failures = new Map<string, DnsError | undefined>();
@@ -139,7 +157,10 @@ export class ChallengeRecords {
 		for (const [key, failure] of failures) await this.#recordRemoval(key, failure);
 	}
 
-	/** Deletes the note after a successful removal. After a failure, schedules a retry unless the note is too old. */
+	/**
+	 * Deletes the tracking entry after a successful removal. After a failure, schedules a retry unless the entry is too
+	 * old.
+	 */
 	async #recordRemoval(key: string, failure: DnsError | undefined): Promise<void> {
 		const { records, clock, log } = this.#deps;
 		const note = records.get(key);
@@ -150,17 +171,18 @@ export class ChallengeRecords {
 		const willRetry = failure !== undefined && ageMs < removalRetryMsMax;
 
 		if (failure !== undefined) {
-			const [what, which] =
-				note["copies"] === undefined
-					? ["a TXT record of", `the value ${asString(note["value"])}`]
-					: ["the wildcard copies for", "them"];
-			const next = willRetry ? "will retry later" : `remove ${which} manually`;
-			log.warn(`failed to remove ${what} ${asString(note["name"])}: ${failure.message}; ${next}`);
+			const isTxtRecord = note["copies"] === undefined;
+			const description = isTxtRecord ? "a TXT record of" : "the wildcard copies for";
+			const leftover = isTxtRecord ? `the value ${asString(note["value"])}` : "them";
+			const advice = willRetry ? "will retry later" : `remove ${leftover} manually`;
+			log.warn(`failed to remove ${description} ${asString(note["name"])}: ${failure.message}; ${advice}`);
 		}
 
+		// Waiting for as long as the entry's age doubles the delay with each attempt.
 		const backoffMs = Math.min(Math.max(ageMs, retryMsMin), hourMs);
 		const removeAtMs = Math.max(failure?.retryAtMs ?? 0, nowMs + backoffMs);
-		await records.update([key], () => records.get(key) && { [key]: willRetry ? { ...note, removeAtMs } : undefined });
+		const updated = willRetry ? { ...note, removeAtMs } : undefined;
+		await records.update([key], () => records.get(key) && { [key]: updated });
 	}
 }
 

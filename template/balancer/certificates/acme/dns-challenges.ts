@@ -26,20 +26,32 @@ interface Dependencies extends Omit<ZoneDependencies, "provider"> {
 /** Returns why HTTP requests for a host do not reach a balancer, or undefined if they do. */
 type HttpCheck = (host: string) => Promise<string | undefined>;
 
-/** Publishes TXT records. `rejection` is set if the wildcard could not be copied, so the records may hide it. */
+/**
+ * Publishes a challenge's TXT records. `copyError` is set if a wildcard record could not be copied, in which case the
+ * TXT records may hide that wildcard.
+ */
 type Publish = (rejection?: DnsError) => Promise<void>;
 
+/** The most DNS zone lookups that `check` runs at the same time. */
 const lookupsMax = 8;
+/** How long a successful propagation test of a zone is trusted. */
 const trialValidMs = 10 * minuteMs;
 
-/** Decides which subjects are validated by DNS, and publishes their records. */
+/**
+ * Decides whether a subject (a host, a wildcard, or a domain with its wildcard) is validated with the DNS-01 or the
+ * HTTP-01 challenge, and publishes the TXT records for DNS-01.
+ *
+ * A TXT record below a host makes the host's name exist in DNS, so a wildcard record no longer matches it. To keep such
+ * hosts resolvable, they get temporary copies of the wildcard record (see wildcard-copies.ts).
+ */
 export class DnsChallenges {
 	readonly records: ChallengeRecords;
 	readonly #deps: Dependencies;
+	/** The queues among which `check` distributes its lookups, to limit their concurrency. */
 	readonly #lanes = new Map<number, InOrder>();
 	/**
-	 * Challenges under the same name run one at a time while they need wildcard copies, because they would share the
-	 * copies.
+	 * One queue for each name directly below a zone, such as `shop.example.com`. Challenges under such a name run one at
+	 * a time if they need wildcard copies, because they would share the copies.
 	 */
 	readonly #branches = new Map<string, InOrder>();
 	#lookups = 0;
@@ -59,30 +71,39 @@ export class DnsChallenges {
 	}
 
 	/**
-	 * Checks a host if it needs the HTTP challenge. Provider failures are left to `prepare`, because a failed check only
-	 * delays an order.
+	 * Runs the HTTP reachability check for a host that is outside the DNS provider's zones, and returns the problem if it
+	 * fails. Other hosts pass without a check. So do hosts whose zone lookup fails, because `prepare` handles that
+	 * failure, and a failed check would only delay the order.
 	 */
 	async check(host: string, checkHttp: HttpCheck, signal: AbortSignal): Promise<string | undefined> {
 		const index = this.#lookups++ % lookupsMax;
 		const lane = this.#lanes.get(index) ?? new InOrder();
 		this.#lanes.set(index, lane);
-		const place = await lane.run(() => this.#find(host, signal));
-		if (typeof place !== "string") return undefined;
+
+		const found = await lane.run(() => this.#find(host, signal));
+		const needsHttp = typeof found === "string";
+		if (!needsHttp) return undefined;
 
 		const problem = await checkHttp(host);
-		return problem === undefined || this.#deps.provider === undefined ? problem : `${problem}; ${place}`;
+		if (problem === undefined || this.#deps.provider === undefined) return problem;
+
+		// The user has configured a DNS provider, so also explain why it is not used for this host.
+		return `${problem}; ${found}`;
 	}
 
 	/**
-	 * Chooses the challenge. For DNS it adds and removes a trial record, because that is the only way to verify write
-	 * permission. Error: `AcmeError`.
+	 * Chooses the challenge for an order. For DNS-01 it adds and removes a trial record, because that is the only way to
+	 * verify write permission. `hasFailed` says whether an earlier order for this subject has failed. Error: `AcmeError`.
 	 */
 	async prepare(subject: string, checkHttp: HttpCheck, signal: AbortSignal, hasFailed: boolean): Promise<Challenge> {
 		const { clock, log, command, waitMs } = this.#deps;
 		const found = await this.#find(subject, signal);
+
+		// Wildcards require DNS-01. Other hosts can use HTTP-01 instead.
 		if (!hasWildcard(subject)) {
 			if (typeof found === "string") return "http-01";
-			// The host may be outside the provider's zones, in which case its renewal must not depend on the provider.
+			// The zone lookup has failed, so the host may well be outside the provider's zones. If HTTP works, use it, so
+			// that the renewal does not depend on a provider that the host may not need.
 			if (found instanceof DnsError && (await checkHttp(subject)) === undefined) {
 				log.warn(
 					`using the HTTP-01 challenge for ${subject}, because its DNS zone could not be determined: ${found.message}`,
@@ -92,11 +113,14 @@ export class DnsChallenges {
 		}
 
 		const place = requirePlace(found);
+		// A command that is used only for wildcards gets no trial.
 		if (place.zone === undefined && !command?.isForAll) return "dns-01";
 
 		const values = [hash("sha256", `disco's trial for ${subject}`, "base64url")];
 		const trial = async () => {
-			if (waitMs !== undefined || clock.nowMs() < (this.#provenUntilMs.get(place.zone) ?? 0)) return;
+			const isRecentlyTested = clock.nowMs() < (this.#provenUntilMs.get(place.zone) ?? 0);
+			if (waitMs !== undefined || isRecentlyTested) return;
+
 			await place.wait(values, { isTrial: true, signal });
 			this.#provenUntilMs.set(place.zone, clock.nowMs() + trialValidMs);
 		};
@@ -104,23 +128,29 @@ export class DnsChallenges {
 		let challenge: Challenge = "dns-01";
 		await this.#preservingWildcard(place, async (rejection) => {
 			if (rejection !== undefined) {
-				// The CA may be unable to reach what this machine can reach, so HTTP gets only one attempt.
+				// Prefer HTTP-01, which cannot hide the wildcard. It gets only one attempt, because the CA may be unable to
+				// reach the host even though this machine can.
 				const mayUseHttp = !hasFailed && !hasWildcard(subject) && (await checkHttp(subject)) === undefined;
 				if (mayUseHttp) challenge = "http-01";
 
-				const effect = mayUseHttp
-					? "will use the HTTP-01 challenge"
-					: "may not resolve while its certificate is ordered";
+				const consequence = mayUseHttp
+					? "the HTTP-01 challenge will be used instead of DNS-01"
+					: `${subject} may stop resolving while its certificate is being ordered`;
 				log.warn(
-					`${subject} ${effect}, because the wildcard record above it cannot be copied: ${rejection.message}; give the host its own record`,
+					`cannot copy the wildcard DNS record that covers ${subject} (${rejection.message}), so ${consequence}; give the host its own DNS record`,
 				);
 			}
+
 			if (challenge === "dns-01") await this.records.during(place, values, trial);
 		});
+
 		return challenge;
 	}
 
-	/** Publishes the values of a subject's challenges while `validate` runs. Error: `AcmeError`. */
+	/**
+	 * Publishes the TXT records of a subject's challenges, waits for them to propagate, runs `validate`, and removes them
+	 * again. Error: `AcmeError`.
+	 */
 	async during(
 		subject: string,
 		values: readonly string[],
@@ -129,7 +159,7 @@ export class DnsChallenges {
 	): Promise<void> {
 		const { clock, waitMs } = this.#deps;
 		const found = await this.#find(subject, signal);
-		// The options or the zones have changed since the order began.
+		// DNS-01 was possible when the order began, so the options or the provider's zones have changed since then.
 		if (typeof found === "string") throw new AcmeError("host", found);
 		const place = requirePlace(found);
 
@@ -142,24 +172,30 @@ export class DnsChallenges {
 	}
 
 	/**
-	 * Runs `publish`. If its records would hide a wildcard from some hosts, those hosts get copies of the wildcard in the
-	 * meantime. Error: `AcmeError`.
+	 * Runs `publish`. If its TXT records would hide a wildcard record from some hosts, those hosts get copies of the
+	 * wildcard while it runs. Error: `AcmeError`.
 	 */
 	async #preservingWildcard({ name, zone }: ChallengePlace, publish: Publish): Promise<void> {
 		try {
+			// Without a known zone, or without a name between the record and the zone, there is nothing to copy.
 			const branch = zone && namesBetween(name, zone).at(-1);
 			if (branch === undefined) return await publish();
 
 			const queue = this.#branches.get(branch) ?? new InOrder();
 			this.#branches.set(branch, queue);
 			const isPublished = await queue.run(() => this.#publishIfHiding(name, publish));
+
+			// No copies are needed, so publish outside the queue, concurrently with other challenges.
 			if (!isPublished) await publish();
 		} catch (error) {
 			throw error instanceof DnsError ? toPendingError(error) : error;
 		}
 	}
 
-	/** Publishes with wildcard copies. Returns false without publishing if a record at this name hides no wildcard. */
+	/**
+	 * If a TXT record at this name would hide a wildcard, adds the wildcard copies, runs `publish`, and returns true.
+	 * Otherwise returns false without calling `publish`.
+	 */
 	async #publishIfHiding(name: string, publish: Publish): Promise<boolean> {
 		const { zone, provider } = await this.#requireZone(name);
 		const changes = await planCopies(name, zone, provider).catch(asRejection);
@@ -178,8 +214,8 @@ export class DnsChallenges {
 	}
 
 	/**
-	 * Finds where to publish a subject's challenge. Returns the place, a string that explains why there is none, or the
-	 * error that prevented the lookup.
+	 * Finds where to publish a subject's TXT records. Returns the target, a string that explains why DNS-01 is not
+	 * available for the subject, or the error that prevented the lookup.
 	 */
 	async #find(subject: string, signal: AbortSignal): Promise<ChallengePlace | string | DnsError> {
 		const { provider, command } = this.#deps;
@@ -197,6 +233,9 @@ export class DnsChallenges {
 		}
 	}
 
+	/**
+	 * Returns the target of a record that was published earlier. A record without a zone was set by the user's command.
+	 */
 	async #trackedPlace(name: string, zoneName: string | undefined): Promise<ChallengePlace> {
 		const { command } = this.#deps;
 		if (zoneName === undefined && command !== undefined) return command.placeOf(name);
@@ -221,8 +260,8 @@ function requirePlace(found: ChallengePlace | string | DnsError): ChallengePlace
 }
 
 /**
- * Wraps a provider failure in an error that keeps the order open, so that the failure does not cost an additional
- * order.
+ * Wraps a provider failure in an error with the scope `pending`. The order then stays open and is resumed later, so
+ * that no additional order counts against the CA's rate limits.
  */
 function toPendingError(error: DnsError): AcmeError {
 	return new AcmeError("pending", error.message, error);

@@ -20,7 +20,10 @@ const timeoutMs = 5 * minuteMs;
 const visibleMsMax = minuteMs;
 const lookupPauseMs = 2_000;
 
-/** Publishes TXT records with the user's command, which must follow CNAME records itself. */
+/**
+ * Returns a target that publishes TXT records with the user's `-acme-dns-command`. If the name is a CNAME, the command
+ * must follow it itself.
+ */
 export function commandPlace(name: string, options: DnsCommandOptions): ChallengePlace {
 	return {
 		name,
@@ -34,24 +37,26 @@ export function commandPlace(name: string, options: DnsCommandOptions): Challeng
 }
 
 async function runDnsCommand({ command, environment, log }: DnsCommandOptions, args: readonly string[]): Promise<void> {
+	// A plain program is run directly. A command line with arguments needs a shell.
 	const isProgram = !/\s/.test(command) || existsSync(command);
 	const argv = isProgram ? [command, ...args] : ["sh", "-c", `${command.trim()} "$@"`, "sh", ...args];
 
 	try {
 		await runCommand({ argv }, { environment, timeoutMs, capture: true });
 	} catch (error) {
-		// Hide the command line, which may contain a token for the DNS provider.
+		// Replace the command line in the message, because it may contain a token for the DNS provider.
 		log.error(
 			errorMessage(error).replace(`command "${argv.join(" ")}"`, () => `-acme-dns-command ${args[0]} ${args[1]}`),
 		);
-		// The output may contain secrets, so keep it out of the problem text, which others can read.
+		// The command's output may contain secrets, so keep it out of this error, which is stored in the KV store and shown
+		// by `disco routes`.
 		throw new DnsError("-acme-dns-command failed; see the log of the balancer that ran it");
 	}
 }
 
 /**
- * Waits for the record to appear, but does not fail if it never does. This machine may see a different zone or a cached
- * answer, so the CA is asked anyway.
+ * Waits for the TXT records to appear in this machine's resolver, but does not fail if they never do. This machine may
+ * see a different zone or a cached answer, so the CA's validation may succeed anyway.
  */
 async function waitUntilVisible(
 	{ resolver, clock, log }: DnsCommandOptions,

@@ -12,20 +12,21 @@ export interface HostCheckOptions extends AddressSources {
 }
 
 const timeoutMs = 5_000;
+/** The longest wait for the balancers to respond to a new token. */
 const servedMsMax = 20_000;
 const pollMs = 500;
-/** How long to give balancers that we cannot reach to load a token. */
+/** How long to wait for a token if some addresses do not respond, so that the balancers there have time to load it. */
 const unconfirmedWaitMs = 3_000;
 /**
- * Link-local addresses are never contacted. Anyone who sets a label chooses the host, and must not be able to make a
- * balancer call a cloud metadata service.
+ * Link-local addresses are never contacted. Anyone who can set a container's label can choose the host, and must not be
+ * able to make a balancer call a cloud metadata service.
  */
 const linkLocal = /^(?:(?:::ffff:)?169\.254\.|fe[89ab].:|fd00:ec2:)/i;
 
 /**
- * Requests a challenge from a host the same way the CA will. Returns the reason for a failure, or undefined if a
- * balancer responds. A silent address is ignored if another one responds, because one entry machine may be down, or
- * this machine may lack IPv6.
+ * Checks that HTTP requests for a host reach a balancer, by requesting a test token the same way the CA will. Returns
+ * the reason for a failure, or undefined on success. An address that does not respond is ignored if a balancer responds
+ * at another one, because one machine may be down, or this machine may lack IPv6.
  */
 export async function checkHost(host: string, options: HostCheckOptions): Promise<string | undefined> {
 	const addresses = await resolveHostAddresses(host, options);
@@ -36,12 +37,14 @@ export async function checkHost(host: string, options: HostCheckOptions): Promis
 
 	const foreignAddresses = addresses.filter((_, index) => responses[index] === "other");
 	if (foreignAddresses.length === 0 && responses.includes("balancer")) return undefined;
-	return `resolves to ${(foreignAddresses.length > 0 ? foreignAddresses : addresses).join(" and ")}, where no balancer responds`;
+
+	const failedAddresses = foreignAddresses.length > 0 ? foreignAddresses : addresses;
+	return `resolves to ${failedAddresses.join(" and ")}, where no balancer responds`;
 }
 
 /**
- * Waits until the balancers at a host's addresses respond to a token. It never fails, because the CA may see different
- * addresses.
+ * Waits until the balancers at a host's addresses respond to an HTTP-01 token. It gives up without an error, because
+ * the CA may see different addresses and succeed anyway.
  */
 export async function awaitToken(host: string, token: string, clock: Clock, options: HostCheckOptions): Promise<void> {
 	const startMs = clock.monotonicMs();
@@ -49,7 +52,8 @@ export async function awaitToken(host: string, token: string, clock: Clock, opti
 	const addresses = typeof found === "string" ? [] : found;
 
 	while (!options.signal.aborted && clock.monotonicMs() < startMs + servedMsMax) {
-		// Pause first, because several balancers can be behind one address.
+		// Pause before the first request, too. Several balancers can be behind one address, and a response from one does
+		// not show that the others have loaded the token.
 		await pause(pollMs, clock, options.signal);
 		const responses = await Promise.all(addresses.map((address) => requestChallenge(host, address, token, options)));
 		if (responses.includes("other")) continue;
@@ -59,6 +63,10 @@ export async function awaitToken(host: string, token: string, clock: Clock, opti
 	}
 }
 
+/**
+ * Requests a challenge token from one address. Returns `balancer` for the correct response, `other` for any other
+ * response, and `silent` if there is no response.
+ */
 async function requestChallenge(
 	host: string,
 	address: string,

@@ -23,27 +23,36 @@ import {
 export interface WorkDependencies {
 	readonly records: Records;
 	readonly secret: Secret;
-	/** The hash of the CA's directory URL. */
-	readonly authority: string;
+	/** Identifies the CA in KV keys. It is the hash of the CA's ACME directory URL. */
+	readonly caHash: string;
 	readonly clock: Clock;
 	readonly random: Random;
 	readonly log: Logger;
 }
 
-/** The operations available to a balancer while it holds the ordering lock. */
+/**
+ * The operations that are available during one term, which is the period for which this balancer holds the cluster-wide
+ * lock for ordering certificates.
+ */
 export interface LockTerm {
-	readonly authority: Ca;
+	readonly ca: Ca;
 	/** Returns why requests for the host do not reach a balancer, or undefined if they do. */
 	check(host: string): Promise<string | undefined>;
-	/** Chooses the challenge for an order, and tests the DNS provider if the challenge needs it. Error: `AcmeError`. */
+	/**
+	 * Chooses the challenge for an order, and tests the DNS provider if the challenge needs it. `hasFailed` says whether
+	 * an earlier order for this host has failed. Error: `AcmeError`.
+	 */
 	prepare(host: string, hasFailed: boolean): Promise<Challenge>;
-	/** Aborted when the lock is lost. Failures after that say nothing about the host or the CA. */
+	/**
+	 * Aborted when the lock is lost. Errors after that are caused by the abort, so they are not recorded as failures of
+	 * the host or the CA.
+	 */
 	readonly signal: AbortSignal;
 }
 
 /**
- * Carries out the ordering steps for one host, and stores their outcomes. Each step calls `isDue` again after rereading
- * the records, because another balancer may have done it already.
+ * Carries out the ordering steps for one host, and stores their outcomes in the KV store. Each step rereads the host's
+ * records and then calls `isDue`, because another balancer may have done the step already.
  */
 export class HostWork {
 	readonly #host: string;
@@ -58,8 +67,8 @@ export class HostWork {
 	constructor(host: string, deps: WorkDependencies) {
 		this.#host = host;
 		this.#deps = deps;
-		this.#key = storeKeys.host(host, deps.authority);
-		this.#limitsKey = storeKeys.limits(deps.authority);
+		this.#key = storeKeys.host(host, deps.caHash);
+		this.#limitsKey = storeKeys.limits(deps.caHash);
 	}
 
 	/** No order starts before this time, because the DNS provider has failed. */
@@ -76,22 +85,27 @@ export class HostWork {
 		};
 	}
 
+	/** Stores the result of a reachability check; `problem` is undefined if the check passed. */
 	async recordCheck(problem: string | undefined): Promise<void> {
 		const { checkProblem, dnsProblem } = this.state().record;
-		if (checkProblem === problem && (problem === undefined || dnsProblem === undefined)) return;
+		// A failed check replaces any DNS problem, so that case needs a write even if the check's result is the same.
+		const clearsDnsProblem = problem !== undefined && dnsProblem !== undefined;
+		if (checkProblem === problem && !clearsDnsProblem) return;
 
 		if (problem !== undefined) this.#deps.log.warn(`${this.#host} ${problem}`);
-		await this.#updateState((state, nowMs) =>
-			nowMs < (state.record.certificate?.renewAtMs ?? 0)
-				? undefined
-				: { ...state, record: afterCheck(state.record, problem, nowMs) },
-		);
+		await this.#updateState((state, nowMs) => {
+			// The result no longer matters if the host has received a certificate in the meantime.
+			const hasFreshCertificate = nowMs < (state.record.certificate?.renewAtMs ?? 0);
+			return hasFreshCertificate ? undefined : { ...state, record: afterCheck(state.record, problem, nowMs) };
+		});
 	}
 
+	/** Places a new order and tries to finish it. `isChecked` is false if the host has failed its reachability check. */
 	async order(term: LockTerm, isChecked: boolean, isDue: () => boolean): Promise<void> {
 		const challenge = await this.#prepare(term);
 		if (challenge === undefined) return;
 
+		// Count the order against the rate limits before sending it.
 		let before: HostRecord = {};
 		const isCounted = await this.#updateState((state, nowMs) => {
 			before = state.record;
@@ -100,7 +114,7 @@ export class HostWork {
 		if (!isCounted) return;
 
 		await this.#finish(term, before, async () => {
-			const started = await term.authority.order(this.#host, before.certificate?.renewalId);
+			const started = await term.ca.order(this.#host, before.certificate?.renewalId);
 			const sealedKey = this.#deps.secret.seal(started.privateKey, this.#key);
 			await this.#updateState((state, nowMs) => ({
 				...state,
@@ -113,8 +127,9 @@ export class HostWork {
 		});
 	}
 
+	/** Continues the host's open order, which this or another balancer has started. */
 	async resume(term: LockTerm, isDue: () => boolean): Promise<void> {
-		await this.#updateState(() => undefined);
+		await this.#reread();
 		const { record } = this.state();
 		const { order } = record;
 		if (order === undefined || !isDue()) return;
@@ -126,20 +141,20 @@ export class HostWork {
 		});
 	}
 
-	/** Asks the CA when the certificate should be renewed, and stores the result. */
+	/** Fetches the CA's suggested renewal window for the current certificate, and stores the resulting renewal time. */
 	async ask(term: LockTerm, isDue: () => boolean): Promise<void> {
-		await this.#updateState(() => undefined);
+		await this.#reread();
 		const { certificate } = this.state().record;
 		if (certificate === undefined || !isDue()) return;
 
-		// An operator may request a renewal in the meantime, and the CA's window must not postpone it.
-		const withCertificateIfUnchanged = ({ record }: OrderState, next: StoredCertificate) =>
-			record.certificate?.id === next.id && record.certificate.renewAtMs === certificate.renewAtMs
-				? { ...record, certificate: next }
-				: record;
+		// An operator may request a renewal while we wait for the CA, and the CA's window must not postpone that renewal.
+		const withCertificateIfUnchanged = ({ record }: OrderState, next: StoredCertificate) => {
+			const isUnchanged = record.certificate?.id === next.id && record.certificate.renewAtMs === certificate.renewAtMs;
+			return isUnchanged ? { ...record, certificate: next } : record;
+		};
 
 		try {
-			const window = await term.authority.renewalWindow(certificate.renewalId ?? "");
+			const window = await term.ca.renewalWindow(certificate.renewalId ?? "");
 			await this.#updateState((state, nowMs) => ({
 				...state,
 				record: withCertificateIfUnchanged(state, afterWindow(certificate, window, this.#deps.random, nowMs)),
@@ -151,14 +166,17 @@ export class HostWork {
 			await this.#updateState((state, nowMs) => ({
 				...state,
 				record: withCertificateIfUnchanged(state, afterFailedWindowRequest(certificate, error, nowMs)),
-				limits: error.scope === "authority" ? afterOutage(state.limits, error, nowMs) : state.limits,
+				limits: error.scope === "ca" ? afterOutage(state.limits, error, nowMs) : state.limits,
 			}));
 		}
 	}
 
-	/** Stores a certificate. */
+	/**
+	 * Writes the encrypted certificate and the host's updated record in one transaction. Returns whether they were
+	 * written.
+	 */
 	async store(issued: IssuedCertificate, isDue = () => true): Promise<boolean> {
-		const key = storeKeys.certificate(this.#host, this.#deps.authority);
+		const key = storeKeys.certificate(this.#host, this.#deps.caHash);
 		const change = (state: OrderState, nowMs: number) => ({
 			...state,
 			record: afterCertificate(state.record, shortHash(issued.pem), issued, nowMs),
@@ -170,11 +188,14 @@ export class HostWork {
 		});
 	}
 
-	/** Chooses the challenge. Returns undefined if no order should be sent. */
+	/**
+	 * Chooses the challenge. If the DNS provider fails, it records the problem, starts a backoff, and returns undefined.
+	 */
 	async #prepare(term: LockTerm): Promise<Challenge | undefined> {
 		const { clock, log } = this.#deps;
 		try {
-			const challenge = await term.prepare(this.#host, this.state().record.failures !== undefined);
+			const hasFailed = this.state().record.failures !== undefined;
+			const challenge = await term.prepare(this.#host, hasFailed);
 			this.#providerBackoff = { failures: 0, untilMs: 0 };
 			return challenge;
 		} catch (error) {
@@ -191,7 +212,7 @@ export class HostWork {
 		}
 	}
 
-	/** Stores a token with the open order, where every balancer picks it up. */
+	/** Stores an HTTP-01 token with the open order, so that every balancer sees it and responds to it. */
 	async #serve(token: string): Promise<void> {
 		await this.#updateState((state) => {
 			const { order } = state.record;
@@ -199,21 +220,36 @@ export class HostWork {
 		});
 	}
 
+	/**
+	 * Finishes the order that `start` creates or restores, and stores the certificate or the failure. `before` is the
+	 * host's record from before this attempt.
+	 */
 	async #finish(term: LockTerm, before: HostRecord, start: () => Promise<StartedOrder>): Promise<void> {
 		const { log } = this.#deps;
 		try {
-			const issued = await term.authority.finish(this.#host, await start(), (token) => this.#serve(token));
+			const issued = await term.ca.finish(this.#host, await start(), (token) => this.#serve(token));
 			await this.store(issued);
 			log.info(`got a certificate for ${this.#host}, which is valid until ${formatUtcTime(issued.notAfterMs)}`);
 		} catch (error) {
 			if (!(error instanceof AcmeError) || term.signal.aborted) throw error;
 			log.warn(`failed to get a certificate for ${this.#host}: ${error.message}`);
-			await this.#updateState((state, nowMs) =>
-				state.record.certificate?.id === before.certificate?.id ? afterFailure(state, error, before, nowMs) : undefined,
-			);
+			await this.#updateState((state, nowMs) => {
+				// Ignore the failure if a new certificate has been stored in the meantime.
+				const hasSameCertificate = state.record.certificate?.id === before.certificate?.id;
+				return hasSameCertificate ? afterFailure(state, error, before, nowMs) : undefined;
+			});
 		}
 	}
 
+	/** Rereads the host's record and the account's limits from the KV store. */
+	#reread(): Promise<boolean> {
+		return this.#updateState(() => undefined);
+	}
+
+	/**
+	 * Rereads the state, and atomically writes the result of `change` together with `extraChanges`. Returns false, and
+	 * writes nothing, if `change` returns undefined.
+	 */
 	#updateState(
 		change: (state: OrderState, nowMs: number) => OrderState | undefined,
 		extraChanges: Changes = {},
@@ -224,8 +260,9 @@ export class HostWork {
 			const next = change(state, clock.nowMs());
 			if (next === undefined) return undefined;
 
-			const isSame = JSON.stringify(next.limits) === JSON.stringify(state.limits);
-			return { ...extraChanges, [this.#key]: next.record, ...(isSame ? {} : { [this.#limitsKey]: next.limits }) };
+			const areLimitsUnchanged = JSON.stringify(next.limits) === JSON.stringify(state.limits);
+			const limitChanges: Changes = areLimitsUnchanged ? {} : { [this.#limitsKey]: next.limits };
+			return { ...extraChanges, [this.#key]: next.record, ...limitChanges };
 		});
 	}
 }

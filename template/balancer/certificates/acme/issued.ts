@@ -6,7 +6,10 @@ import { parsePemFile } from "../pem-file.ts";
 import { namesIn } from "../subjects.ts";
 import { AcmeError, type IssuedCertificate } from "./ca.ts";
 
-/** Parses a chain and its key, and checks that a balancer can serve the host with them. */
+/**
+ * Parses a PEM text with a chain and its key, and checks that it covers the host and that the proxy can load it. Error:
+ * `AcmeError`.
+ */
 export function parseIssuedCertificate(host: string, text: string): IssuedCertificate {
 	try {
 		const { certificates } = parsePemFile(Buffer.from(text));

@@ -116,7 +116,7 @@ class SimulatedWorld {
 				clock,
 				random,
 				hosts,
-				authority: "ca",
+				caHash: "ca",
 				secret: new Secret(new Uint8Array(32), random),
 				log: silentLogger,
 			},
@@ -130,7 +130,7 @@ class SimulatedWorld {
 			},
 			begin: async (signal) => ({
 				signal,
-				authority: this.#ca(signal),
+				ca: this.#ca(signal),
 				prepare: async () => this.prepare(),
 				check: async (host) => this.check(host),
 			}),
@@ -257,7 +257,7 @@ test("hosts with wrong records do not delay a right one", async () => {
 
 test("a CA that is down is retried with one backoff for all hosts", async () => {
 	const world = new SimulatedWorld(Array.from({ length: 40 }, (_, index) => `site${index}.com`));
-	world.onOrder = failing("authority", "cannot reach the CA");
+	world.onOrder = failing("ca", "cannot reach the CA");
 	await world.run(20 * minuteMs);
 	await world.restart();
 	await world.run(20 * minuteMs);
@@ -270,7 +270,7 @@ test("a CA that is down is retried with one backoff for all hosts", async () => 
 });
 
 test.each([
-	["authority", [300, 300, 300]],
+	["ca", [300, 300, 300]],
 	["domain", [10, 300, 502]],
 	["host", [10, 10, 300]],
 ] as const)("obeys a Retry-After that concerns the %s", async (scope, minutes) => {
@@ -287,9 +287,7 @@ test.each([
 test("an interrupted or slow order is continued instead of repeated", async () => {
 	const world = new SimulatedWorld([shop]);
 	world.onFinish = (_host, signal) =>
-		new Promise((_resolve, reject) =>
-			signal.addEventListener("abort", () => reject(new AcmeError("authority", "aborted"))),
-		);
+		new Promise((_resolve, reject) => signal.addEventListener("abort", () => reject(new AcmeError("ca", "aborted"))));
 	await world.run(1_000);
 	expect(JSON.stringify([...world.values])).not.toContain("key 1");
 	world.onFinish = failing("pending", "not finished");

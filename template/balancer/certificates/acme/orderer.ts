@@ -11,46 +11,84 @@ import { parseIssuedCertificate } from "./issued.ts";
 import { type LastCheck, nextStep, removalMs, type Step, unreportedChecks } from "./schedule.ts";
 
 export interface OrdererDependencies extends WorkDependencies {
-	/** The wanted subjects (see subjects.ts). The owner mutates this set and then calls `wake`. */
+	/**
+	 * The hosts that need a certificate. A "host" can also be a wildcard, or a domain with its wildcard (see
+	 * subjects.ts). The caller mutates this set and then calls `wake`.
+	 */
 	readonly hosts: ReadonlySet<string>;
+	/** Removes DNS records that DNS-01 challenges have left behind. */
 	readonly challenges: Pick<ChallengeRecords, "removalMs" | "sweep">;
+	/** Returns the certificate that this balancer has on disk for a host. */
 	copyOf(host: string): OrderedCertificate | undefined;
-	/** Waits for the lock. Returns undefined if the signal is aborted first. */
+	/** Waits for the cluster-wide lock for ordering certificates. Returns undefined if the signal is aborted first. */
 	lock(signal: AbortSignal): Promise<{ readonly lost: AbortSignal; release(): Promise<void> } | undefined>;
-	/** Makes sure that the account is stored, and connects to the CA. */
+	/**
+	 * Begins a term, which is the period for which this balancer holds the lock. It makes sure that the ACME account's
+	 * key is in the KV store, and returns the operations that use it.
+	 */
 	begin(signal: AbortSignal): Promise<LockTerm>;
-	/** Returns whether the account that `begin` used is still stored. */
+	/** Returns whether the account key of the current term is still the one in the KV store. A rotation replaces it. */
 	hasAccount(): boolean;
 	/** Called after `problem` has changed. */
 	onChange(): void;
 }
 
 interface Task {
+	/**
+	 * - `check`: tests whether HTTP requests for the host reach a balancer.
+	 * - `order`: orders a certificate for a host that has passed the check, or does not need it.
+	 * - `order-unchecked`: orders a certificate even though the check keeps failing, because the CA may still reach the
+	 *   host.
+	 * - `resume`: continues an order that was started earlier.
+	 * - `fetch-renewal-info`: fetches the time at which the CA suggests renewing the certificate.
+	 * - `restore`: writes this balancer's copy of a certificate back to the KV store, which has lost it.
+	 * - `remove`: deletes the record and certificate of a host or CA that is no longer used.
+	 * - `sweep`: removes DNS records that a challenge has left behind.
+	 */
 	readonly kind: Step["kind"] | "restore" | "remove" | "sweep";
+	/** When the task is due. */
 	readonly atMs: number;
-	/** A host, or the key of a record that is to be removed. */
+	/** The host; for `remove` and `sweep`, the KV key of the record. */
 	readonly name: string;
 }
 
 /**
  * Task priorities. Lower numbers start first, so that renewals and open orders do not wait behind a thousand new hosts.
  */
-const ranks = { restore: 0, resume: 1, order: 3, check: 3, ask: 4, sweep: 4, unchecked: 5, remove: 6 } as const;
+const ranks = {
+	restore: 0,
+	resume: 1,
+	order: 3,
+	check: 3,
+	"fetch-renewal-info": 4,
+	sweep: 4,
+	"order-unchecked": 5,
+	remove: 6,
+} as const;
+/** The priority of an `order` task for a host that already has a certificate. */
 const renewalRank = 2;
+
+/** The most tasks, other than checks, that run at the same time. */
 const requestsMax = 4;
-/** High enough to check a thousand hosts every 30 seconds, even if they all time out. */
+/**
+ * The most checks that run at the same time. It is enough to check a thousand hosts every 30 seconds, even if they all
+ * time out.
+ */
 const checksMax = 200;
+/** The lock is released if no task is due within this time. */
 const idleMsMax = minuteMs;
 const retryMs = 5_000;
 const closeMsMax = 3_000;
 
 /**
- * Runs the ordering steps for all hosts. It takes the lock whenever a step is due, and releases it when no step is due
- * within a minute.
+ * Schedules and runs the tasks that order and renew the certificates of all hosts. Every balancer has an orderer, but
+ * only the one that holds a cluster-wide lock runs tasks. An orderer takes the lock whenever a task is due, and
+ * releases it when no task is due within a minute.
  */
 export class Orderer {
 	readonly #deps: OrdererDependencies;
 	readonly #closing = new AbortController();
+	/** For each host, the object that carries out its steps, and the result of its last reachability check. */
 	readonly #hosts = new Map<string, { readonly work: HostWork; check?: LastCheck | undefined }>();
 	readonly #running: Promise<void>;
 	#wake: (() => void) | undefined;
@@ -72,14 +110,14 @@ export class Orderer {
 	}
 
 	/**
-	 * Stops the orderer. It waits only briefly for the agent and the DNS command, because the lock expires by itself and
-	 * open orders are stored.
+	 * Stops the orderer. It waits only briefly for running tasks. Abandoning them is safe, because the lock expires by
+	 * itself and another balancer can resume the open orders.
 	 */
 	async close(): Promise<void> {
-		const ended = new AbortController();
+		const cancelTimeout = new AbortController();
 		this.#closing.abort();
-		await Promise.race([this.#running, pause(closeMsMax, this.#deps.clock, ended.signal)]);
-		ended.abort();
+		await Promise.race([this.#running, pause(closeMsMax, this.#deps.clock, cancelTimeout.signal)]);
+		cancelTimeout.abort();
 	}
 
 	async #run(): Promise<void> {
@@ -112,15 +150,19 @@ export class Orderer {
 		this.#deps.onChange();
 	}
 
+	/** Acquires the lock, runs tasks until the term ends, and releases the lock. */
 	async #withLock(): Promise<void> {
 		const { signal } = this.#closing;
-		// Waiting for the lock can take a long time, so clear the previous problem, which may no longer apply.
+		// If this attempt does not fail soon, clear the problem from the previous attempt. Otherwise an outdated problem
+		// would be shown for as long as we wait for the lock or hold it.
 		const clearProblemTimer = this.#deps.clock.after(retryMs, () => this.#report(undefined));
 
 		try {
 			const lock = await this.#deps.lock(signal);
 			if (lock === undefined) return;
 
+			// The term ends when the orderer is closed, the lock is lost, or a task throws. Every running task listens to
+			// this signal, so lift Node's limit on listeners.
 			const ended = new AbortController();
 			const end = () => ended.abort(new Error("the lock was lost"));
 			setMaxListeners(0, ended.signal);
@@ -138,7 +180,10 @@ export class Orderer {
 		}
 	}
 
-	/** Runs due tasks while this balancer holds the lock. Returns once it is idle or the account is no longer stored. */
+	/**
+	 * Runs due tasks while this balancer holds the lock. Returns once it is idle, or once the account key has been
+	 * replaced, which requires a new term. Throws if the term is aborted.
+	 */
 	async #runTasks(term: LockTerm, ended: AbortController): Promise<void> {
 		const { clock } = this.#deps;
 		const jobs = new Map<string, Promise<void>>();
@@ -147,21 +192,24 @@ export class Orderer {
 		while (!ended.signal.aborted) {
 			const nowMs = clock.nowMs();
 			const tasks = this.#tasks().filter(({ name }) => !jobs.has(name));
-			if (jobs.size === 0 && (earliest(tasks) > nowMs + idleMsMax || !this.#deps.hasAccount())) return;
+			const isIdle = earliest(tasks) > nowMs + idleMsMax;
+			if (jobs.size === 0 && (isIdle || !this.#deps.hasAccount())) return;
 
-			for (const task of this.#sortByPriority(tasks.filter(({ atMs }) => atMs <= nowMs))) {
-				const lane = task.kind === "check" ? "checks" : "requests";
-				if (counts[lane] >= (lane === "checks" ? checksMax : requestsMax) || !this.#deps.hasAccount()) continue;
-				counts[lane]++;
-				const job = this.#runTask(task, term).catch((error: unknown) => ended.abort(error));
-				jobs.set(
-					task.name,
-					job.finally(() => {
-						counts[lane]--;
+			const dueTasks = this.#sortByPriority(tasks.filter(({ atMs }) => atMs <= nowMs));
+			for (const task of dueTasks) {
+				const pool = task.kind === "check" ? "checks" : "requests";
+				const poolSize = pool === "checks" ? checksMax : requestsMax;
+				if (counts[pool] >= poolSize || !this.#deps.hasAccount()) continue;
+
+				counts[pool]++;
+				const job = this.#runTask(task, term)
+					.catch((error: unknown) => ended.abort(error))
+					.finally(() => {
+						counts[pool]--;
 						jobs.delete(task.name);
 						this.wake();
-					}),
-				);
+					});
+				jobs.set(task.name, job);
 			}
 
 			await this.#sleep(earliest(tasks.filter(({ atMs }) => atMs > nowMs)), ended.signal);
@@ -192,40 +240,46 @@ export class Orderer {
 	}
 
 	#nextTask(host: string): Task {
-		const { clock, authority } = this.#deps;
+		const { clock, caHash } = this.#deps;
 		const { work, check } = this.#entry(host);
 		const state = work.state();
 		const copy = this.#deps.copyOf(host);
 		const nowMs = clock.nowMs();
 
-		if (isNewerThan(copy, state.record.certificate, authority) && nowMs < (copy?.notAfterMs ?? 0)) {
-			return { kind: "restore", atMs: 0, name: host };
-		}
+		// A local copy that is newer than the stored certificate means that the agent has lost data.
+		const isCopyNewer = isNewerThan(copy, state.record.certificate, caHash);
+		const isCopyValid = nowMs < (copy?.notAfterMs ?? 0);
+		if (isCopyNewer && isCopyValid) return { kind: "restore", atMs: 0, name: host };
 
 		const { kind, atMs } = nextStep(state, check, nowMs);
 		return { kind, atMs: Math.max(atMs, work.pausedUntilMs), name: host };
 	}
 
+	/** Returns the next task of each host, and the cleanup tasks. The list includes tasks that are not due yet. */
 	#tasks(): Task[] {
-		const { hosts, records, authority, challenges } = this.#deps;
+		const { hosts, records, caHash, challenges } = this.#deps;
 		for (const host of this.#hosts.keys()) if (!hosts.has(host)) this.#hosts.delete(host);
 		const tasks = [...hosts].map((host) => this.#nextTask(host));
 
 		for (const key of records.keys()) {
-			if (key.startsWith(storeKeys.challenges))
+			if (key.startsWith(storeKeys.challenges)) {
 				tasks.push({ kind: "sweep", atMs: challenges.removalMs(key), name: key });
-			if (!key.startsWith(storeKeys.hosts)) continue;
-			const [host = "", caHash] = key.slice(storeKeys.hosts.length).split("/");
-			if (caHash !== authority || !hosts.has(host))
-				tasks.push({ kind: "remove", atMs: removalMs(parseHostRecord(records.get(key))), name: key });
+			} else if (key.startsWith(storeKeys.hosts)) {
+				const [host = "", recordCaHash] = key.slice(storeKeys.hosts.length).split("/");
+				const isInUse = recordCaHash === caHash && hosts.has(host);
+				if (!isInUse) tasks.push({ kind: "remove", atMs: removalMs(parseHostRecord(records.get(key))), name: key });
+			}
 		}
 
 		return tasks;
 	}
 
 	#sortByPriority(tasks: readonly Task[]): readonly Task[] {
-		const computeRank = ({ kind, name }: Task) =>
-			kind === "order" && this.#entry(name).work.state().record.certificate !== undefined ? renewalRank : ranks[kind];
+		const computeRank = ({ kind, name }: Task) => {
+			const isRenewal = kind === "order" && this.#entry(name).work.state().record.certificate !== undefined;
+			return isRenewal ? renewalRank : ranks[kind];
+		};
+
 		const ranked = tasks.map((task) => ({ task, rank: computeRank(task) }));
 		return ranked
 			.sort((one, other) => one.rank - other.rank || one.task.atMs - other.task.atMs)
@@ -238,6 +292,7 @@ export class Orderer {
 		if (kind === "sweep") return this.#deps.challenges.sweep(name);
 
 		const entry = this.#entry(name);
+		// Each step calls this after rereading the records, because another balancer may have done the task already.
 		const isDue = () => {
 			const task = this.#nextTask(name);
 			return task.kind === kind && task.atMs <= clock.nowMs() && !term.signal.aborted;
@@ -248,30 +303,40 @@ export class Orderer {
 				const atMs = clock.nowMs();
 				const problem = await term.check(name);
 				term.signal.throwIfAborted();
+
+				// The first few failures are not reported, because the balancers may still be adding the host.
 				const failures = problem === undefined ? 0 : (entry.check?.failures ?? 0) + 1;
 				if (failures === 0 || failures > unreportedChecks) await entry.work.recordCheck(problem);
 				entry.check = { atMs, failures };
 				return;
 			}
-			case "order":
-				await entry.work.order(term, true, isDue);
-				if (entry.work.state().record.failures !== undefined || entry.work.pausedUntilMs > 0) entry.check = undefined;
+			case "order": {
+				const isChecked = true;
+				await entry.work.order(term, isChecked, isDue);
+
+				// If the order or the DNS provider has failed, check the host again before the next attempt.
+				const hasFailed = entry.work.state().record.failures !== undefined || entry.work.pausedUntilMs > 0;
+				if (hasFailed) entry.check = undefined;
 				return;
-			case "unchecked":
-				return entry.work.order(term, false, isDue);
+			}
+			case "order-unchecked": {
+				const isChecked = false;
+				return entry.work.order(term, isChecked, isDue);
+			}
 			case "resume":
 				return entry.work.resume(term, isDue);
-			case "ask":
+			case "fetch-renewal-info":
 				return entry.work.ask(term, isDue);
 			case "restore":
 				await entry.work.store(parseIssuedCertificate(name, this.#deps.copyOf(name)?.pem ?? ""), isDue);
 		}
 	}
 
+	/** Deletes a host's record and its certificate, unless the record has changed and is no longer due for removal. */
 	async #remove(key: string): Promise<void> {
 		const { records, clock } = this.#deps;
-		const [host = "", ca = ""] = key.slice(storeKeys.hosts.length).split("/");
-		const changes = { [key]: undefined, [storeKeys.certificate(host, ca)]: undefined };
+		const [host = "", caHash = ""] = key.slice(storeKeys.hosts.length).split("/");
+		const changes = { [key]: undefined, [storeKeys.certificate(host, caHash)]: undefined };
 		const isDue = () => records.get(key) !== undefined && removalMs(parseHostRecord(records.get(key))) <= clock.nowMs();
 		await records.update([key], () => (isDue() ? changes : undefined));
 	}

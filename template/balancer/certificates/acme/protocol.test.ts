@@ -72,14 +72,10 @@ function connect(path = "/dir", more: Partial<ProtocolOptions> = {}): AcmeCa {
 }
 
 test.each<[string, Response, number | undefined]>([
-	["authority", [503, "<html>", { "retry-after": "Thu, 01 Jan 2026 00:02:00 GMT" }], 120],
-	[
-		"authority",
-		[429, problem("rateLimited", "too many new orders (300) from this account"), { "retry-after": "36" }],
-		36,
-	],
-	["authority", [429, "", { "retry-after": "99999999999" }], 7 * 86_400],
-	["authority", [400, problem("badNonce", "always")], undefined],
+	["ca", [503, "<html>", { "retry-after": "Thu, 01 Jan 2026 00:02:00 GMT" }], 120],
+	["ca", [429, problem("rateLimited", "too many new orders (300) from this account"), { "retry-after": "36" }], 36],
+	["ca", [429, "", { "retry-after": "99999999999" }], 7 * 86_400],
+	["ca", [400, problem("badNonce", "always")], undefined],
 	[
 		"domain",
 		[
@@ -111,7 +107,7 @@ test.each<[string, Response, number | undefined]>([
 test("names a wrong directory", async () => {
 	reply = () => [200, "<html>"];
 	await expect(connect("/").order(shop, undefined)).rejects.toMatchObject({
-		scope: "authority",
+		scope: "ca",
 		message: "-acme-directory is not the URL of an ACME directory",
 	});
 });

@@ -21,21 +21,23 @@ import { parseIssuedCertificate } from "./issued.ts";
 import { type AcmeReply, AcmeSession, problemText, type SessionOptions } from "./session.ts";
 
 export interface ProtocolOptions extends SessionOptions {
+	/** The thumbprint of the account's key, which is part of every challenge response. */
 	readonly thumbprint: string;
 	readonly profile?: string | undefined;
 	/** Waits until the balancers respond to an HTTP-01 token. */
 	readonly awaitToken?: (host: string, token: string) => Promise<void>;
-	/** Publishes the TXT records of a subject while `validate` runs. */
+	/** Publishes the TXT records for a DNS-01 challenge while `validate` runs. */
 	readonly withRecords: (subject: string, values: readonly string[], validate: () => Promise<void>) => Promise<void>;
 }
 
 /** An order that takes longer than this is resumed later, so that it does not delay other orders. */
 const waitMsMax = 2 * minuteMs;
 /**
- * Longer `Retry-After` values on an unfinished object are ignored. ZeroSSL asks for a day's wait on objects that it
- * finishes in seconds.
+ * The longest `Retry-After` that is obeyed while polling a pending order or authorization. Longer values are ignored,
+ * because ZeroSSL asks for a day's wait on objects that it finishes in seconds.
  */
 const pendingHintMsMax = 30_000;
+/** The longest `Retry-After` that is obeyed while the CA is issuing the certificate. */
 const processingHintMsMax = 10 * minuteMs;
 const notFoundPausesMs = [250, 500, 1_000, 2_000, 4_000, 8_000];
 
@@ -51,8 +53,8 @@ export class AcmeCa implements Ca {
 
 	async order(host: string, replaces: string | undefined): Promise<StartedOrder> {
 		const session = this.#session;
-		const replacement =
-			replaces !== undefined && (await session.resource("renewalInfo")) !== undefined ? { replaces } : undefined;
+		const canReplace = replaces !== undefined && (await session.resource("renewalInfo")) !== undefined;
+		const replacement = canReplace ? { replaces } : undefined;
 
 		try {
 			const identifiers = namesIn(host).map((value) => ({ type: "dns", value }));
@@ -62,10 +64,11 @@ export class AcmeCa implements Ca {
 			return { url: headers.location, privateKey: privateKeyText(generateEcKey()) };
 		} catch (error) {
 			if (!(error instanceof AcmeError)) throw error;
-			// Retry without `replaces`: the certificate may belong to a previous account, or another order may already be
-			// replacing it.
-			if (replacement !== undefined && error.scope === "host" && error.retryAtMs === undefined)
-				return this.order(host, undefined);
+
+			// Retry without `replaces`, which the CA rejects if the certificate belongs to a previous account, or if another
+			// order is already replacing it.
+			const isRejected = error.scope === "host" && error.retryAtMs === undefined;
+			if (canReplace && isRejected) return this.order(host, undefined);
 			throw narrowRateLimit(error, host);
 		}
 	}
@@ -76,12 +79,15 @@ export class AcmeCa implements Ca {
 		serve?: ServeToken,
 	): Promise<IssuedCertificate> {
 		let order = await this.#post(url);
+
+		// Complete the challenges. For an invalid order, this throws the reason why its authorization has failed.
 		if (order.json["status"] === "pending" || order.json["status"] === "invalid") {
 			const urls = asList(order.json["authorizations"]).slice(0, namesIn(host).length);
 			await this.#authorize(host, urls, challenge ?? (hasWildcard(host) ? "dns-01" : "http-01"), serve);
 			order = await this.#waitWhile(["pending"], url, await this.#post(url));
 		}
 
+		// Finalize the order by sending the certificate signing request (CSR).
 		if (order.json["status"] === "ready") {
 			const request = createSigningRequest({ dnsNames: namesIn(host) }, createPrivateKey(privateKey));
 			const csr = Buffer.from(request.replace(/-----.*-----/g, ""), "base64").toString("base64url");
@@ -90,7 +96,8 @@ export class AcmeCa implements Ca {
 			});
 		}
 
-		// A lagging replica of the CA can still report a status from before finalization.
+		// Wait for the certificate. This also waits on `pending` and `ready`, because a lagging replica of the CA can still
+		// report a status from before finalization.
 		const { json } = await this.#waitWhile(["pending", "ready", "processing"], url, order);
 		if (json["status"] !== "valid") throw new AcmeError("host", `the order has failed: ${problemText(json["error"])}`);
 		return parseIssuedCertificate(host, `${privateKey}${(await this.#post(json["certificate"])).text}`);
@@ -103,25 +110,31 @@ export class AcmeCa implements Ca {
 		const { json, retryAtMs } = await this.#session.get(`${base.replace(/\/$/, "")}/${renewalId}`);
 		const time = (field: string) => Date.parse(asString(asObject(json["suggestedWindow"])[field]) ?? "");
 		const [startMs, endMs] = [time("start"), time("end")];
+		// The negated comparison also catches unparsable times, which are NaN.
 		if (!(startMs < endMs)) throw new AcmeError("host", "the CA's renewal information is not valid", { retryAtMs });
 		return { startMs, endMs, retryAtMs };
 	}
 
 	/**
-	 * Returns the configured profile after checking that the CA offers it, because a CA without profiles would silently
-	 * ignore it.
+	 * Returns the configured certificate profile. Throws if the CA does not offer it, because a CA without profiles would
+	 * otherwise ignore it silently.
 	 */
 	async #profile(): Promise<string | undefined> {
 		const { profile } = this.#options;
 		if (profile === undefined) return undefined;
+
 		const offered = Object.keys(asObject((await this.#session.meta())["profiles"]));
 		if (offered.includes(profile)) return profile;
 		throw new AcmeError(
-			"authority",
+			"ca",
 			`-acme-profile: the CA has no profile "${profile}"; it offers ${offered.join(", ") || "none"}`,
 		);
 	}
 
+	/**
+	 * Completes the challenge of each pending authorization at these URLs. Throws if any authorization is not valid
+	 * afterwards.
+	 */
 	async #authorize(
 		host: string,
 		urls: readonly unknown[],
@@ -160,6 +173,7 @@ export class AcmeCa implements Ca {
 					await awaitToken?.(host, token);
 				}
 
+				// Posting an empty object tells the CA to validate the challenge.
 				if (challenge["status"] === "pending") await this.#post(challenge["url"], {});
 				requireValid(await this.#waitWhile(["pending"], url, reply));
 			}
@@ -172,7 +186,8 @@ export class AcmeCa implements Ca {
 	}
 
 	/**
-	 * Sends a request about an order. Retries on 404, which Let's Encrypt's replicas return for newly created objects.
+	 * Sends a signed request about an order; without a payload, it just reads the object. Retries on 404, which Let's
+	 * Encrypt's replicas return for newly created objects.
 	 */
 	async #post(url: unknown, payload?: object): Promise<AcmeReply> {
 		const { clock, signal } = this.#options;
@@ -190,6 +205,7 @@ export class AcmeCa implements Ca {
 		}
 	}
 
+	/** Polls an order or authorization for as long as it has one of these statuses. `first` is its last known state. */
 	async #waitWhile(statuses: readonly unknown[], url: unknown, first: AcmeReply): Promise<AcmeReply> {
 		const { clock, signal } = this.#options;
 		const endMs = clock.monotonicMs() + waitMsMax;
@@ -214,13 +230,15 @@ export class AcmeCa implements Ca {
 }
 
 /**
- * Narrows a rate-limit error to the host or domain that it mentions, so that it does not delay others. Let's Encrypt
- * identifies them only in the message text.
+ * Narrows the scope of a rate-limit error to the host or domain that it mentions, so that it does not delay the orders
+ * of other hosts. Let's Encrypt identifies the host or domain only in the message text.
  */
 function narrowRateLimit(error: AcmeError, host: string): AcmeError {
 	if (error.type !== "rateLimited") return error;
+
 	const mentions = (name: string) => error.message.split(/[^\w.*-]+/).includes(name);
-	if (namesIn(host).some(mentions) || /exact set/.test(error.message))
-		return new AcmeError("host", error.message, error);
+	// "exact set" appears in the message for the limit on certificates with the same names.
+	const isForHost = namesIn(host).some(mentions) || /exact set/.test(error.message);
+	if (isForHost) return new AcmeError("host", error.message, error);
 	return mentions(registeredDomain(host)) ? new AcmeError("domain", error.message, error) : error;
 }

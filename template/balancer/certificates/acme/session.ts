@@ -11,6 +11,7 @@ import { publicJwk } from "./account-key.ts";
 import { AcmeError } from "./ca.ts";
 
 export interface SessionOptions {
+	/** The URL of the CA's ACME directory. */
 	readonly directory: string;
 	readonly email: string;
 	readonly caFile: string | undefined;
@@ -34,28 +35,33 @@ const bytesMax = 256 * 1024;
 const nonceAttemptsMax = 10;
 const noncesMax = 8;
 /**
- * Let's Encrypt's longest rate limit lasts a week. A later `Retry-After` is a mistake, and must not stop renewals
- * permanently.
+ * The longest `Retry-After` that is obeyed. Let's Encrypt's longest rate limit lasts a week, so a longer value is a
+ * mistake, and must not stop renewals permanently.
  */
 const retryAfterMsMax = 7 * dayMs;
+/** The ACME problem types that concern the account, and therefore all hosts. */
 const accountProblems: ReadonlySet<string | undefined> = new Set([
 	"accountDoesNotExist",
 	"badNonce",
 	"userActionRequired",
 ]);
-/** Older versions of Let's Encrypt's server use `invalidEmail`. */
+/**
+ * The problem types with which a CA rejects the email address. Older versions of Let's Encrypt's server use
+ * `invalidEmail`.
+ */
 const contactProblems: ReadonlySet<string | undefined> = new Set([
 	"invalidContact",
 	"unsupportedContact",
 	"invalidEmail",
 ]);
 
-/** Sends signed requests to a CA on behalf of one account. */
+/** Sends signed requests to an ACME CA on behalf of one account, which it registers on first use. */
 export class AcmeSession {
 	readonly #options: SessionOptions;
 	readonly #key: KeyObject;
 	readonly #nonces: string[] = [];
 	#directory: Promise<JsonObject> | undefined;
+	/** The account's URL, which signed requests carry as their key ID (`kid`). */
 	#account: Promise<string> | undefined;
 
 	constructor(options: SessionOptions) {
@@ -93,7 +99,7 @@ export class AcmeSession {
 		return this.#sendSigned(url, { kid: await this.#account }, payload);
 	}
 
-	/** Creates the account, or looks it up if the CA already knows the key. */
+	/** Creates the account, or looks it up if the CA already knows the key. Returns the account's URL. */
 	async #register(): Promise<string> {
 		const { email, variables, log } = this.#options;
 		const url = await this.resource("newAccount");
@@ -117,9 +123,9 @@ export class AcmeSession {
 	}
 
 	/**
-	 * Moves the account of a previous key to the current key (RFC 8555 §7.3.5), which keeps its external binding and CAA
-	 * records valid. If the CA rejects the change, the account is deactivated, because its cached authorizations would
-	 * let the previous key order certificates.
+	 * Switches the account of a previous key to the current key (RFC 8555 §7.3.5). Keeping the same account keeps its
+	 * external binding valid, and any CAA records that name it. If the CA rejects the change, the account is deactivated
+	 * instead, because its cached authorizations would let the previous key order certificates.
 	 */
 	async #retire(previous: KeyObject): Promise<void> {
 		const { log } = this.#options;
@@ -136,7 +142,10 @@ export class AcmeSession {
 			await this.#sendSigned(url, { kid }, change, previous);
 			log.info("replaced the key of the ACME account");
 		} catch (error) {
-			if (!(error instanceof AcmeError) || (error.scope !== "host" && error.type !== "notImplemented")) throw error;
+			// Rethrow errors that may be temporary, so that an outage does not cost us the account.
+			const isRejected = error instanceof AcmeError && (error.scope === "host" || error.type === "notImplemented");
+			if (!isRejected) throw error;
+
 			await this.#sendSigned(kid, { kid }, { status: "deactivated" }, previous);
 			log.warn(`deactivated the previous ACME account, because its key cannot be replaced: ${error.message}`);
 		}
@@ -149,19 +158,20 @@ export class AcmeSession {
 			const { headers, json } = await this.#sendSigned(url, { jwk: publicJwk(key) }, { onlyReturnExisting: true }, key);
 			return json["status"] === "deactivated" ? undefined : headers.location;
 		} catch (error) {
+			// The scope `host` means that the CA has rejected just this request, as it does for a deactivated account.
 			if (error instanceof AcmeError && (error.type === "accountDoesNotExist" || error.scope === "host"))
 				return undefined;
 			throw error;
 		}
 	}
 
-	/** Runs work that every host depends on, so any failure is reported with the scope `authority`. */
+	/** Runs work that every host depends on, and reports any failure with the scope `ca`, which pauses all orders. */
 	async #forAllHosts<Result>(work: () => Promise<Result>): Promise<Result> {
 		try {
 			return await work();
 		} catch (error) {
 			this.#clearCache();
-			throw new AcmeError("authority", errorMessage(error), error instanceof AcmeError ? error : {});
+			throw new AcmeError("ca", errorMessage(error), error instanceof AcmeError ? error : {});
 		}
 	}
 
@@ -174,6 +184,10 @@ export class AcmeSession {
 		this.#account = undefined;
 	}
 
+	/**
+	 * Signs and sends a request, and retries it if the CA rejects the nonce. `identity` is `{ kid }` for an existing
+	 * account, or `{ jwk }` for a key that may have none.
+	 */
 	async #sendSigned(url: unknown, identity: object, payload: object | undefined, key = this.#key): Promise<AcmeReply> {
 		let nonce = this.#nonces.pop();
 
@@ -201,7 +215,7 @@ export class AcmeSession {
 		if (affectsAllHosts) this.#clearCache();
 
 		const message = `the CA returned ${status}${type === undefined ? "" : `: ${problemText(json)}`}`;
-		throw new AcmeError(affectsAllHosts ? "authority" : "host", message, {
+		throw new AcmeError(affectsAllHosts ? "ca" : "host", message, {
 			type: status === 404 && !affectsAllHosts ? "notFound" : type,
 			retryAtMs,
 		});
@@ -210,6 +224,7 @@ export class AcmeSession {
 	async #send(method: string, target: unknown, body?: string): Promise<AcmeReply> {
 		const { directory, variables, signal, clock } = this.#options;
 		const url = typeof target === "string" && URL.canParse(target) ? new URL(target) : undefined;
+		// Plain HTTP is allowed only if the user has configured it for this origin in the directory's URL.
 		if (url === undefined || (url.protocol !== "https:" && url.origin !== new URL(directory).origin)) {
 			throw new AcmeError("host", "the CA's response has a missing or non-HTTPS URL");
 		}
@@ -228,7 +243,7 @@ export class AcmeSession {
 			this.#clearCache();
 			const code = errorCode(error) ?? "";
 			const advice = /SELF_SIGNED|UNABLE_TO_/.test(code) ? "; set -acme-ca-file" : "";
-			throw new AcmeError("authority", `cannot reach the CA at ${url.host}: ${errorMessage(error) || code}${advice}`);
+			throw new AcmeError("ca", `cannot reach the CA at ${url.host}: ${errorMessage(error) || code}${advice}`);
 		}
 	}
 
@@ -240,7 +255,7 @@ export class AcmeSession {
 			if (certificates === undefined) throw new Error("the file contains no certificate");
 			return [certificates];
 		} catch (error) {
-			throw new AcmeError("authority", `cannot use -acme-ca-file ${caFile}: ${errorMessage(error)}`);
+			throw new AcmeError("ca", `cannot use -acme-ca-file ${caFile}: ${errorMessage(error)}`);
 		}
 	}
 }

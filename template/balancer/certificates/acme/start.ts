@@ -19,13 +19,14 @@ export interface OrderingDependencies {
 	readonly sharing: KeySharing;
 	readonly runtime: CertificateDependencies;
 	readonly copies: Copies<OrderedCertificate>;
+	/** The hash of the CA's ACME directory URL, which identifies the CA in KV keys. */
 	readonly authority: string;
 	readonly hosts: ReadonlySet<string>;
 }
 
 const hostsFile = "/etc/hosts";
 
-/** Creates an `Orderer` and connects it to the agent's lock, the CA and DNS. */
+/** Creates and starts an `Orderer`, and wires it to the lock in the KV store, the ACME client and DNS. */
 export function startOrderer({ settings, sharing, runtime, copies, authority, hosts }: OrderingDependencies): Orderer {
 	const { client, clock, random, log, onChange } = runtime;
 	const { records, secret } = sharing;
@@ -37,16 +38,17 @@ export function startOrderer({ settings, sharing, runtime, copies, authority, ho
 		monitorRetries: 3,
 	};
 
-	// Unlike the default resolver, this one can be cancelled.
+	// Use a separate resolver, because its pending lookups can be cancelled when the lock is released.
 	const resolver = new dns.promises.Resolver({ timeout: 2_000, tries: 2 });
 	resolver.setServers(dns.getServers());
 	const challenges = createDnsChallenges({ settings, sharing, runtime }, resolver);
 
+	// The thumbprint of the account key that was current when the lock was last acquired.
 	let thumbprint = "";
 	return new Orderer({
 		records,
 		secret,
-		authority,
+		caHash: authority,
 		hosts,
 		clock,
 		random,
@@ -69,7 +71,7 @@ export function startOrderer({ settings, sharing, runtime, copies, authority, ho
 				signal,
 				check: (host) => challenges.check(host, checkHttp, signal),
 				prepare: (host, hasFailed) => challenges.prepare(host, checkHttp, signal, hasFailed),
-				authority: new AcmeCa({
+				ca: new AcmeCa({
 					...settings,
 					privateKey,
 					thumbprint,
@@ -94,6 +96,7 @@ function createDnsChallenges(
 	const common = { resolver, hostsFile, clock: runtime.clock, log: runtime.log };
 	const variables = new ProviderVariables(process.env);
 	const environment = withoutProviderSecrets([name], process.env);
+	// The provider `command` is not a built-in provider. It means that the user's command handles all hosts.
 	const isForAll = name === "command";
 
 	return new DnsChallenges({

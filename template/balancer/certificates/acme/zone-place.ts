@@ -18,22 +18,26 @@ export interface ZoneDependencies {
 const aliasesMax = 8;
 const visibleMsMax = 120_000;
 /**
- * How long to give unreachable name servers to receive a record. Some networks block all name servers but their own.
+ * If some or all name servers cannot be queried, we wait this long and then assume that they have the record. That is
+ * not an error, because some networks block all name servers but their own.
  */
 const someSilentMs = 10_000;
 const allSilentMs = 60_000;
 
 /**
- * Follows the CNAME chain from a challenge's name to one of the provider's zones. If it leads to no such zone, returns
- * the reason as a string. Error: `DnsError`.
+ * Finds where to publish the TXT records for a challenge's name. It follows CNAME records until it reaches a name in
+ * one of the provider's zones. If there is no such name, returns the reason as a string. Error: `DnsError`.
  */
 export async function findPlace(first: string, deps: ZoneDependencies): Promise<ChallengePlace | string> {
 	let name = first;
+
 	for (let count = 0; count <= aliasesMax; count++) {
 		const zone = await deps.provider.findZone(name);
 		const own = zone && (await lookUpAliasInZone(zone, name, deps.provider));
-		if (zone !== undefined && own !== undefined && own.alias === undefined) return zonePlace(zone, name, deps);
+		const isEndOfChain = own !== undefined && own.alias === undefined;
+		if (zone !== undefined && isEndOfChain) return zonePlace(zone, name, deps);
 
+		// The name is an alias, or it is outside the provider's zones, where only the resolver can look it up.
 		const { alias, note = "" } = own ?? (await resolveExternalAlias(name, deps));
 		if (alias === undefined) {
 			const subject = name === first ? name : `${first} is an alias of ${name}, which`;
@@ -45,14 +49,18 @@ export async function findPlace(first: string, deps: ZoneDependencies): Promise<
 	throw new DnsError(`the CNAME records of ${first} form a loop or a chain of more than ${aliasesMax} aliases`);
 }
 
+/** The result of a CNAME lookup. */
 interface Alias {
+	/** The name that the CNAME record points to; undefined if there is no such record. */
 	readonly alias: string | undefined;
+	/** Text to append to an error message if the lookup itself failed. */
 	readonly note?: string;
 }
 
 /**
- * Looks up a name's CNAME on the zone's own servers, because home resolvers often answer for the domain themselves.
- * Returns undefined if the name is delegated.
+ * Looks up a name's CNAME on the zone's own name servers, because the resolver of a home network often overrides the
+ * domain with its own records. If no name server replies, the provider's API is used. Returns undefined if the name is
+ * delegated to another zone.
  */
 async function lookUpAliasInZone(zone: Zone, name: string, provider: DnsProvider): Promise<Alias | undefined> {
 	const [{ reply } = {}] = (await askServers(zone, name, "CNAME")).replies;
@@ -65,7 +73,8 @@ async function lookUpAliasInZone(zone: Zone, name: string, provider: DnsProvider
 	// Ignore an alias that comes from a wildcard, because it disappears as soon as the name has its own record.
 	const sibling = name.replace(/^[^.]*/, "*");
 	const { replies } = await askServers(zone, sibling, "CNAME");
-	return { alias: replies.some((each) => valuesIn(each.reply, sibling, "CNAME").includes(alias)) ? undefined : alias };
+	const isFromWildcard = replies.some((each) => valuesIn(each.reply, sibling, "CNAME").includes(alias));
+	return { alias: isFromWildcard ? undefined : alias };
 }
 
 async function resolveExternalAlias(name: string, { resolver }: ZoneDependencies): Promise<Alias> {
@@ -78,7 +87,7 @@ async function resolveExternalAlias(name: string, { resolver }: ZoneDependencies
 	}
 }
 
-/** Publishes TXT records through the provider that hosts the zone. */
+/** Returns a target that publishes TXT records at this name through the DNS provider that hosts the zone. */
 export function zonePlace(zone: Zone, name: string, { provider, clock, log }: ZoneDependencies): ChallengePlace {
 	let lastChange: Change | undefined;
 	return {
@@ -93,6 +102,7 @@ export function zonePlace(zone: Zone, name: string, { provider, clock, log }: Zo
 			// A server that was missing the values stays in this set even if it stops responding.
 			const laggingServers = new Set<string>();
 			const backoff = new Backoff({ firstMs: 250, maxMs: 3_000 });
+
 			for (;;) {
 				const { replies, failures } = await askServers(zone, name, "TXT");
 				for (const { server, reply } of replies) {
@@ -101,9 +111,14 @@ export function zonePlace(zone: Zone, name: string, { provider, clock, log }: Zo
 				}
 
 				if (laggingServers.size === 0 && isTrial) return;
+
 				const waitedMs = clock.monotonicMs() - startMs;
-				const silentServerWaitMs = replies.length === 0 ? allSilentMs : Math.min(failures.length, 1) * someSilentMs;
-				if (laggingServers.size === 0 && waitedMs >= silentServerWaitMs && (await lastChange?.hasPropagated())) {
+				let silentServerWaitMs = 0;
+				if (replies.length === 0) silentServerWaitMs = allSilentMs;
+				else if (failures.length > 0) silentServerWaitMs = someSilentMs;
+
+				const areServersReady = laggingServers.size === 0 && waitedMs >= silentServerWaitMs;
+				if (areServersReady && (await lastChange?.hasPropagated())) {
 					if (failures.length > 0) log.warn(`could not query every name server for ${name}: ${failures.join("; ")}`);
 					return;
 				}
