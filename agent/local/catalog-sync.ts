@@ -14,11 +14,14 @@ export interface CatalogSyncOptions extends Omit<CatalogWriterOptions, "mayOutpu
 	readonly logger: Logger;
 	/** Maximum time that `write` waits for the catalog. Default: 2 s. */
 	readonly syncWaitMs?: number;
-	/** Time between two full comparisons in a small cluster, before jitter; see `comparisonPauseMs`. Default: 60 s. */
+	/**
+	 * Time between two full comparisons in a small cluster, before jitter (default: 60 s). Larger clusters use
+	 * `scaleComparisonIntervalMs`.
+	 */
 	readonly compareIntervalMs?: number;
 	/**
-	 * How long the write of a new output may be delayed if the check's status is unchanged (`check_update_interval`).
-	 * Default: 5 min; 0 means no delay.
+	 * How long a check's new output may wait before it is written, if the check's status is unchanged
+	 * (`check_update_interval`). Default: 5 min; 0 means no delay.
 	 */
 	readonly outputWaitMs?: number;
 	/** Returns the current number of agents in the pool. */
@@ -26,19 +29,22 @@ export interface CatalogSyncOptions extends Omit<CatalogWriterOptions, "mayOutpu
 }
 
 /**
- * Implements anti-entropy. The registration table is authoritative, and the catalog is made to match it, whatever other
- * clients or network failures did to the catalog. Changes are written immediately, and everything is compared
- * periodically.
+ * Implements anti-entropy: keeps this node's entries in the catalog equal to the agent's registration table, which is
+ * authoritative. Changes are written immediately. A periodic full comparison repairs differences that other clients or
+ * network failures have caused.
+ *
+ * Entries are written in units. A unit is a service with its checks, and is named after the service's ID. One more
+ * unit, `nodeUnit`, holds the checks of the node itself.
  */
 export interface CatalogSync {
 	/**
-	 * Writes changed units (see `CatalogUnit`). If `checkIds` is given, only those checks have changed. Waits at most
-	 * `syncWaitMs`; if there is no leader, the change is written later.
+	 * Writes the named units. If `checkIds` is given, only those checks have changed. Waits at most `syncWaitMs`; if
+	 * there is no leader, the change is written later.
 	 */
 	write(units: Iterable<string>, checkIds?: readonly string[]): Promise<void>;
 	/**
-	 * Returns a `write` that does not wait, and `written`, which waits for all of those writes for at most `syncWaitMs`
-	 * in total.
+	 * Starts a batch of writes. The returned `write` resolves without waiting for the catalog. Call `waitForWrites`
+	 * afterwards to wait for all of them, for at most `syncWaitMs` in total.
 	 */
 	batch(): { readonly write: CatalogSync["write"]; readonly written: () => Promise<void> };
 	/**
@@ -54,12 +60,13 @@ export interface CatalogSync {
 	 */
 	compare(): Promise<void>;
 	/**
-	 * Compares now, and then periodically until `close`. The `urgent` units are wrong in the catalog in a way that
-	 * misleads clients, so failures are retried quickly until the catalog has caught up with this agent. Resolves when
-	 * the catalog has caught up, or has rejected the request.
+	 * Runs a comparison now, and then periodically until `close`. `urgent` names the units whose entries in the catalog
+	 * currently mislead clients, such as containers at outdated addresses. Until those are corrected, the catalog counts
+	 * as "behind", and failures are retried quickly. Resolves when the catalog has caught up, or has rejected the
+	 * request.
 	 */
 	start(urgent: readonly string[]): Promise<void>;
-	/** Returns whether the promise from `start` is still pending. */
+	/** Returns whether the catalog is still behind, that is, whether the promise from `start` is still pending. */
 	isBehind(): boolean;
 	/** Waits at most `syncWaitMs` for the promise from `start`. */
 	awaitCatchUp(): Promise<void>;
@@ -104,6 +111,7 @@ export function createCatalogSync(options: CatalogSyncOptions): CatalogSync {
 		return Promise.all([...changed].map((unit) => units.push(unit, checkIds)));
 	}
 
+	/** Waits for `done`, but no longer than `syncWaitMs`. A timeout is not an error. */
 	async function waitFor(done: Promise<unknown>): Promise<void> {
 		let timer: Timer | undefined;
 		const timeout = new Promise<void>((resolve) => {
@@ -115,8 +123,8 @@ export function createCatalogSync(options: CatalogSyncOptions): CatalogSync {
 	}
 
 	/**
-	 * Runs a full comparison. Resolves with false if another one is needed to see everything that the catalog had before
-	 * the agent started.
+	 * Runs a full comparison. Resolves with false if it skipped a unit that was being written and has never been
+	 * compared. The catalog may still hold outdated entries for that unit, so another comparison is needed.
 	 */
 	async function compare(): Promise<boolean> {
 		const finishComparison = units.beginComparison();
@@ -132,12 +140,13 @@ export function createCatalogSync(options: CatalogSyncOptions): CatalogSync {
 		const services = node.value?.services ?? [];
 		copyTags(table, services);
 		writer.observeNode(node.value?.node);
-		return finishComparison(groupByUnit(services, checks.value, options.own === undefined), [
-			nodeUnit,
-			...table.services.keys(),
-		]);
+
+		const skipLeaderRecords = options.own === undefined;
+		const catalogUnits = groupByUnit(services, checks.value, skipLeaderRecords);
+		return finishComparison(catalogUnits, [nodeUnit, ...table.services.keys()]);
 	}
 
+	/** Marks the catalog as caught up, as soon as the urgent writes have finished. */
 	function endCatchUp(): void {
 		void urgentWrites.then(() => {
 			isBehind = false;
@@ -147,11 +156,12 @@ export function createCatalogSync(options: CatalogSyncOptions): CatalogSync {
 
 	function scheduleComparison(delayMs: number): void {
 		if (closed) return;
+
 		nextComparison = clock.after(delayMs, () => {
 			compare().then(
 				(isComplete) => {
 					failures = 0;
-					if (isBehind && !isComplete) return scheduleComparison(retryPauseMs(1, random, true));
+					if (isBehind && !isComplete) return scheduleComparison(retryPauseMs(1, random, isBehind));
 					endCatchUp();
 
 					const intervalMs = options.compareIntervalMs ?? compareIntervalMsDefault;
@@ -161,7 +171,8 @@ export function createCatalogSync(options: CatalogSyncOptions): CatalogSync {
 					failures++;
 					if (failures === 1) logger.info("failed to read the catalog; retrying", { error: errorMessage(error) });
 
-					// The agent's own token may be rejected even though the services' tokens are accepted.
+					// Do not make clients wait for a comparison that cannot succeed. The comparison uses the agent's own token,
+					// which may be rejected even though the urgent writes, with the services' tokens, are accepted.
 					if (!isRetryable(error)) endCatchUp();
 					scheduleComparison(retryPauseMs(failures, random, isBehind));
 				},
@@ -182,7 +193,8 @@ export function createCatalogSync(options: CatalogSyncOptions): CatalogSync {
 
 		writeResult(before, { checkId, serviceId, status }) {
 			const push = () => void units.push(serviceId, [checkId]);
-			if (before.status === status && before.output !== "" && outputWaitMs > 0) {
+			const isOnlyOutputUpdate = before.status === status && before.output !== "";
+			if (isOnlyOutputUpdate && outputWaitMs > 0) {
 				outputs.delay(checkId, push);
 				return;
 			}
@@ -225,13 +237,16 @@ function copyTags(table: RegistrationTable, present: readonly ServiceRecord[]): 
 	}
 }
 
-/** The service that servers register. It is part of the node's unit, because it belongs to the agent itself. */
+/**
+ * The service that each server registers for itself. It belongs to the node's unit instead of having a unit of its own.
+ */
 const ownServiceId = "consul";
 /** The check that the leader maintains from gossip. */
 const gossipCheckId = "serfHealth";
 
 /**
- * Groups the node's catalog records by unit. With `skipLeaderRecords`, ignores the records that the leader maintains.
+ * Groups the node's catalog records by unit. With `skipLeaderRecords`, leaves out the `consul` service and the
+ * `serfHealth` check, so that the agent does not remove these records when the leader maintains them.
  */
 function groupByUnit(
 	services: readonly ServiceRecord[],

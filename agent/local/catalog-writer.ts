@@ -25,35 +25,45 @@ export interface PresentUnit {
 
 export interface CatalogWriterOptions {
 	readonly identity: NodeIdentity;
-	/** Undefined if the leader maintains the service `consul` and the check `serfHealth` of this node from gossip. */
+	/**
+	 * The `consul` service and the `serfHealth` check of this node, if the agent registers them itself. Undefined if the
+	 * leader maintains them from gossip.
+	 */
 	readonly own: OwnRegistrations | undefined;
 	readonly table: RegistrationTable;
 	readonly endpoints: Endpoints;
 	/** The tokens for the node, and for registrations without their own token. Default: no tokens. */
 	readonly tokens?: AgentTokens;
-	/** Returns true if the write of the check's new output may be delayed. */
+	/**
+	 * Returns true if the write of the check's new output is being delayed, so a different output in the catalog does not
+	 * count as a difference.
+	 */
 	readonly mayOutputWait: (checkId: string) => boolean;
 }
 
-/** Writes units to the catalog. */
+/**
+ * Writes units to the catalog. A unit is a service with its checks, named after the service's ID, or the checks of the
+ * node itself (`nodeUnit`).
+ */
 export interface CatalogWriter {
 	/**
-	 * Makes the unit in the catalog match this agent's unit. With `checkIds`, writes only those checks. Updates `present`
-	 * after each step, so that a retry after a failure starts from what was actually written.
+	 * Makes the unit in the catalog match the agent's registrations. `present` is what the catalog currently holds; it is
+	 * updated after each step, so that a retry after a failure starts from what was actually written. With `checkIds`,
+	 * writes only those checks.
 	 */
 	write(unit: string, present: PresentUnit, checkIds?: ReadonlySet<string>): Promise<void>;
 	/** Returns true if `write` would change something in the catalog. */
 	differs(unit: string, present: PresentUnit): boolean;
 	/**
-	 * Takes the node's record from the catalog (undefined if there is none), and decides whether the node must be
-	 * written.
+	 * Reports the node's record as it was just read from the catalog (undefined if there is none). If the record is
+	 * outdated, the node is written again with the next write.
 	 */
 	observeNode(record: NodeRecord | undefined): void;
 }
 
 /**
- * Maximum number of concurrent writes; additional writes wait. The Raft log stores concurrent writes with a single
- * fsync.
+ * Maximum number of concurrent writes; additional writes wait. The limit is high because the Raft log stores concurrent
+ * writes with a single fsync.
  */
 const writesInFlightMax = 128;
 
@@ -65,6 +75,7 @@ export function createCatalogWriter(options: CatalogWriterOptions): CatalogWrite
 	let nodeInSync = false;
 	/** Whether the catalog has rejected the node's record since the last comparison. */
 	let isNodeDenied = false;
+	// The write of the node's record that is in progress. Concurrent callers share it.
 	let nodeWrite: Promise<void> | undefined;
 	let writesInFlight = 0;
 	const writesWaiting: (() => void)[] = [];
@@ -127,10 +138,12 @@ export function createCatalogWriter(options: CatalogWriterOptions): CatalogWrite
 		for (const [groupToken, group] of byToken) {
 			const isServiceWritten = service === undefined || service === present.service;
 			const isServiceGroup = groupToken === token;
+			// Skip the service's group if it has nothing new to write and other groups follow.
 			const isRedundant = isServiceGroup && group.length === 0 && isServiceWritten && byToken.size > 1;
 			if (isRedundant) continue;
 
-			// The catalog rejects checks of an unknown service, so the service is written with the first group.
+			// The catalog rejects checks of an unknown service, so the service is written with its own token's group, which
+			// is the first one in the map.
 			const includesService = service !== undefined && isServiceGroup;
 			await register(includesService ? { service, checks: group } : { checks: group }, { token: groupToken });
 			if (includesService) present.service = service;
@@ -141,8 +154,9 @@ export function createCatalogWriter(options: CatalogWriterOptions): CatalogWrite
 	}
 
 	/**
-	 * Writes a registration. Only the agent's own token is expected to have permission to change the node, so if a
-	 * different token is used, the node is written first.
+	 * Writes a registration. Only the agent's own token is expected to have permission to change the node. A registration
+	 * with any other token therefore leaves the node unchanged, and an outdated node is first written in a separate
+	 * request.
 	 */
 	async function register(
 		registration: { readonly service?: ServiceContent; readonly checks: readonly CheckContent[] },
@@ -171,8 +185,8 @@ export function createCatalogWriter(options: CatalogWriterOptions): CatalogWrite
 	}
 
 	/**
-	 * Ignores a denied write of the node, because the write of the node's unit reports it. The registration may still
-	 * succeed if the catalog already has the node.
+	 * Ignores a denied write of the node's record, because the registration may still succeed if the catalog already has
+	 * the node. The denial is logged when the node's own unit is written.
 	 */
 	function ignoreDenial(error: unknown): void {
 		if (!isDenied(error)) throw error;

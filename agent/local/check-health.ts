@@ -18,7 +18,10 @@ export interface CheckHealthOptions extends Omit<AliasCheckOptions, "report"> {
 	readonly logger: Logger;
 	/** Creates the check runner, which calls `report` with each result. */
 	readonly openRunner: (report: ReportCheck) => CheckRunner;
-	/** Called when a check of the service has been critical for too long. */
+	/**
+	 * Deregisters a service. Called when one of its checks has been critical for longer than
+	 * `deregister_critical_service_after`.
+	 */
 	readonly deregister: (serviceId: string, checkId: string) => void;
 	/** Upper limit for the output of any check, in bytes; a check may set a lower one. Default: 4096. */
 	readonly outputSizeBytesMax?: number;
@@ -31,8 +34,8 @@ export interface CheckHealthOptions extends Omit<AliasCheckOptions, "report"> {
 /** Runs the registered checks and records their results. */
 export interface CheckHealth {
 	/**
-	 * Adds a check to the table, or replaces the one with the same ID, and runs it. For `restored`, see
-	 * `CheckRunner.start`.
+	 * Adds a check to the table, or replaces the one with the same ID, and runs it. `restored` means that the check was
+	 * registered before the agent restarted, so its first probe runs after a random delay.
 	 */
 	add(check: LocalCheck, options: { readonly restored: boolean }): void;
 	/** Stops a check and removes it from the table. */
@@ -84,14 +87,14 @@ export function createCheckHealth(options: CheckHealthOptions): CheckHealth {
 		return current;
 	}
 
-	async function reportTtl(checkId: string, status: CheckStatus, given: string): Promise<void> {
+	async function reportTtl(checkId: string, status: CheckStatus, fullOutput: string): Promise<void> {
 		const check = table.checks.get(checkId);
 		if (check === undefined) throw unknownCheck(checkId);
 		const { kind, ttlMs, outputSizeBytesMax } = check.registered;
 		if (kind !== "ttl") throw new DiscoError("CHECK_NOT_TTL", `CheckID "${checkId}" does not have associated TTL`);
 
-		const output =
-			options.discardOutput === true ? "" : limitOutput(given, outputSizeBytesMax || outputSizeBytesDefault);
+		const sizeBytesMax = outputSizeBytesMax || outputSizeBytesDefault;
+		const output = options.discardOutput === true ? "" : limitOutput(fullOutput, sizeBytesMax);
 		runner.renew(checkId, ttlMs, output);
 
 		const before = check.current;
@@ -158,6 +161,7 @@ export function createCheckHealth(options: CheckHealthOptions): CheckHealth {
 		},
 
 		serviceChanged: aliases.serviceChanged,
+
 		close() {
 			closed = true;
 			for (const checkId of table.checks.keys()) runner.stop(checkId);
@@ -178,8 +182,8 @@ function withOutputLimit(check: LocalCheck, sizeBytesMax: number): LocalCheck {
 }
 
 /**
- * Logs a status change in Consul's wording, because tools search the log for it. Consul also repeats the message after
- * each failure.
+ * Logs a status change in Consul's wording, because tools search the log for it. Unlike Consul, which repeats the
+ * message after each failed probe, this logs it only once per change.
  */
 function logStatus(logger: Logger, { checkId, serviceId, status }: CheckContent): void {
 	const fields = { check: checkId, ...(serviceId === "" ? {} : { service: serviceId }) };

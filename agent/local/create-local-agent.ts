@@ -19,7 +19,10 @@ export interface LocalAgentOptions
 		ContainerRule {
 	readonly store: LocalStore;
 	readonly members: () => readonly AgentMemberRecord[];
-	/** Whether stored checks may run commands. For new checks, `agent/registration` makes this decision. */
+	/**
+	 * Whether checks that are restored from disk may run commands. For new checks, `agent/registration` makes this
+	 * decision.
+	 */
 	readonly scriptChecks: boolean;
 }
 
@@ -32,28 +35,31 @@ interface KeptRegistrations {
 /** The operations that are available inside `inBatch`. */
 export interface Batch extends Registrations {
 	/**
-	 * Removes the services and checks that came from configuration files and are not in `keep`. With `api`, also removes
-	 * those that were registered through the API. Used by reloads.
+	 * Removes the services and checks that came from configuration files and are not in `keep`. With `includeApi`, also
+	 * removes those that were registered through the API. Used by reloads.
 	 */
-	dropOthers(keep: KeptRegistrations, api: boolean, pause?: Pause): Promise<void>;
+	dropOthers(keep: KeptRegistrations, includeApi: boolean, pause?: Pause): Promise<void>;
 }
 
-/** `LocalAgent` with methods that only the composition root and tests use. */
+/** Extends `LocalAgent` with methods that only `agent/runtime` and tests use. */
 export interface RunningLocalAgent extends LocalAgent {
 	/** Records the result of a probe. Unknown IDs are ignored, because the check may have just been removed. */
 	readonly reportCheck: ReportCheck;
 	/** Compares everything with the catalog now. */
 	compare(): Promise<void>;
-	/** Resolves when the catalog no longer shows restored containers as healthy at unconfirmed addresses. */
+	/**
+	 * After a restart, the addresses of restored containers may be outdated, so these services are critical until they
+	 * are registered again. This promise resolves once the catalog shows them as critical or has their new addresses.
+	 */
 	readonly caughtUp: Promise<void>;
 	/**
-	 * Wraps the endpoints for this agent's clients, so that they do not return unconfirmed addresses before `caughtUp`
-	 * resolves.
+	 * Wraps the endpoints for this agent's clients, so that they do not return those possibly outdated addresses before
+	 * `caughtUp` resolves.
 	 */
 	withoutOldAddresses<Own extends Endpoints>(endpoints: Own): Own;
 	/**
-	 * Lets `change` make many changes without waiting for the catalog after each one. Resolves once they are made, with a
-	 * function that waits until all of them are in the catalog.
+	 * Calls `change`, which can make many changes without waiting for the catalog after each one. Resolves when `change`
+	 * has finished. The result is a function that waits until all of the changes are in the catalog.
 	 */
 	inBatch(change: (batch: Batch) => Promise<void>): Promise<() => Promise<void>>;
 	/**
@@ -92,6 +98,8 @@ export async function createLocalAgent(options: LocalAgentOptions): Promise<Runn
 	const registrations = createRegistrations({ table, store, health, sync });
 
 	await restoreRegistrations({ table, store, health, scriptChecks }, { clock, logger });
+
+	// Containers may have new addresses after a restart, so they stay critical until they are registered again.
 	const containers = [...table.services.values()].filter(({ content }) => needsConfirmation(content, options));
 	for (const service of containers) health.add(createUnconfirmedCheck(service), { restored: true });
 	const caughtUp = sync.start(containers.map(({ content }) => content.id));
@@ -113,7 +121,10 @@ export async function createLocalAgent(options: LocalAgentOptions): Promise<Runn
 		async inBatch(change) {
 			const { write, written } = sync.batch();
 			const batch = createRegistrations({ table, store, health, sync: { write } });
-			await change({ ...batch, dropOthers: (keep, api, pause) => dropOthers(table, batch, keep, { api, pause }) });
+			await change({
+				...batch,
+				dropOthers: (keep, includeApi, pause) => dropOthers(table, batch, keep, { includeApi, pause }),
+			});
 			return written;
 		},
 
@@ -124,7 +135,8 @@ export async function createLocalAgent(options: LocalAgentOptions): Promise<Runn
 		},
 
 		async saveAgain() {
-			// Look each record up again, because it may be removed in the meantime, and writing its file would bring it back.
+			// Look each record up just before writing it. It may have been removed during an earlier write, and writing its
+			// file would then bring it back at the next start.
 			for (const id of [...table.services.keys()]) {
 				const service = table.services.get(id);
 				if (service?.source === "api") await store.saveService(service);
@@ -143,16 +155,17 @@ export async function createLocalAgent(options: LocalAgentOptions): Promise<Runn
 	};
 }
 
-/** Called between changes, and may yield to other work. */
+/** Called between two removals, so that the caller can yield to the event loop during a long reload. */
 type Pause = () => MaybePromise<void>;
 
+/** Implements `Batch.dropOthers`. */
 async function dropOthers(
 	table: RegistrationTable,
 	registrations: Registrations,
 	keep: KeptRegistrations,
-	{ api, pause }: { readonly api: boolean; readonly pause: Pause | undefined },
+	{ includeApi, pause }: { readonly includeApi: boolean; readonly pause: Pause | undefined },
 ): Promise<void> {
-	const isDropped = ({ source }: { readonly source: string }) => source === "file" || api;
+	const isDropped = ({ source }: { readonly source: string }) => source === "file" || includeApi;
 
 	for (const [id, service] of [...table.services]) {
 		if (keep.serviceIds.has(id) || !isDropped(service)) continue;

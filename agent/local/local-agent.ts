@@ -22,6 +22,7 @@ export interface LocalCheck {
 	readonly source: Source;
 }
 
+/** A member of the gossip pool. */
 export interface AgentMemberRecord {
 	readonly name: string;
 	readonly address: string;
@@ -36,10 +37,10 @@ export interface AgentMemberRecord {
 }
 
 /**
- * The services and checks that are registered with this agent. This list is authoritative: anti-entropy writes it to
- * the catalog. Every write resolves when it is on disk (unless the agent keeps its state only in memory) **and** in the
- * catalog, so that an acknowledged registration immediately appears in every response. If the catalog cannot be
- * reached, the write resolves after `syncWaitMs`, and anti-entropy keeps trying.
+ * The services and checks that are registered with this agent. This list is authoritative: a background sync
+ * (anti-entropy) makes the catalog match it. Every write resolves when it is on disk (unless the agent keeps its state
+ * only in memory) **and** in the catalog, so that an acknowledged registration immediately appears in every response.
+ * If the catalog cannot be reached, the write resolves after a short timeout (`syncWaitMs`), and the sync keeps trying.
  */
 export interface LocalAgent {
 	readonly nodeName: string;
@@ -66,14 +67,14 @@ export interface LocalAgent {
 	deregisterCheck(id: string): Promise<void>;
 	/** Records an update to a TTL check. Fails with `CHECK_UNKNOWN` or `CHECK_NOT_TTL`. */
 	updateTtlCheck(id: string, status: CheckStatus, output: string): Promise<void>;
-	/** Fails with `SERVICE_UNKNOWN`. */
+	/** Enables or disables maintenance mode for a service. Fails with `SERVICE_UNKNOWN`. */
 	serviceMaintenance(id: string, enable: boolean, reason: string, token: string): Promise<void>;
 	nodeMaintenance(enable: boolean, reason: string, token: string): Promise<void>;
-	/** Returns the members of the pool, starting with this agent. `runtime` provides them. */
+	/** Returns the members of the gossip pool, starting with this agent. */
 	members(): readonly AgentMemberRecord[];
 	/**
 	 * Calls `listener` after each change to one of this agent's services or checks, until the returned function is
-	 * called. Used by queries that wait for a new content hash.
+	 * called. Used by blocking queries that wait until the hash of their response changes.
 	 */
 	onChange(listener: () => void): () => void;
 }

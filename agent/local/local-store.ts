@@ -25,8 +25,9 @@ export interface LocalStore {
 }
 
 /**
- * Converts JSON files that another program wrote. The results are validated like disco's own records. The functions may
- * throw any error.
+ * Converts the parsed JSON files of another program, such as Consul, into disco's records. It is used for files without
+ * a `version` field. The results are validated like disco's own records. If a function throws, the file counts as
+ * damaged.
  */
 export interface ForeignRecords {
 	service(file: unknown): unknown;
@@ -39,6 +40,7 @@ const formatVersion = 1;
 
 const recordParsers = { service: parseStoredService, check: parseStoredCheck, state: parseStoredTtlState } as const;
 
+/** Parts of the log message about a lost file: "..., so the DESCRIPTION is lost; ADVICE". */
 const recordDescriptions = {
 	service: "service in it",
 	check: "check in it",
@@ -77,12 +79,16 @@ export function createDiskStore(
 	const recordPath = (kind: keyof typeof dirs, id: string) =>
 		`${dirs[kind]}/${createHash("sha256").update(id).digest("hex")}`;
 
-	/** The pending operations on each path. A removal must wait for the preceding write. */
+	/**
+	 * The queue of pending operations for each file. They run in order, so that a removal cannot overtake an earlier
+	 * write.
+	 */
 	const pendingByPath = new Map<string, InOrder>();
 	/** Number of pending operations on services and checks. */
 	let changeCount = 0;
 
 	function inOrder(kind: keyof typeof dirs, path: string, operation: () => Promise<void>): Promise<void> {
+		// TTL states do not count for `isChanging`.
 		const change = kind === "state" ? 0 : 1;
 		changeCount += change;
 
@@ -93,6 +99,7 @@ export function createDiskStore(
 		const settled = operations.idle();
 		void settled.then(() => {
 			changeCount -= change;
+			// Remove the queue, unless another operation has been added to it in the meantime.
 			if (operations.idle() === settled) pendingByPath.delete(path);
 		});
 		return result;
@@ -111,7 +118,7 @@ export function createDiskStore(
 		await inOrder(kind, path, () =>
 			write().catch(async (error: unknown) => {
 				if (errorCode(error) !== "ENOENT") throw notStored(path, error);
-				// This is the first record of its kind, or the directory was deleted.
+				// The directory does not exist: this is the first record of its kind, or the directory was deleted.
 				await disk.makeDir(dirs[kind]);
 				await write();
 			}),

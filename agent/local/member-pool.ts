@@ -24,9 +24,9 @@ export interface MemberPool {
 	 */
 	forceLeave(name: string, options: { readonly prune: boolean }): Promise<void>;
 	/**
-	 * Sends a keyring operation to all members. `key` is required except for `list`. It can also be a reference
-	 * (`keyReference`), in which case the members fetch the key from a server. `relayFactor` is the number of members
-	 * that relay each reply. Members for which `ignores` returns true are not counted.
+	 * Sends a keyring operation to all members. `key` is required except for `list`. It can also be a reference to a key
+	 * (see `keyReference`), in which case the members fetch the key itself from a server. `relayFactor` is the number of
+	 * members that relay each reply. Members for which `ignores` returns true are left out of the report's counts.
 	 */
 	keyring(
 		operation: KeyringOperation,

@@ -12,24 +12,25 @@ interface Dependencies extends ContainerRule {
 
 /**
  * Wraps the endpoints for the clients of a restarted agent. Until the agent has updated the catalog, the catalog still
- * shows its containers as healthy at their previous addresses. A response that contains such an instance waits for the
- * update, and fails with `NO_LEADER` if that takes too long.
+ * shows its containers as healthy at their previous addresses, which may now be wrong. A health query whose result
+ * contains such an instance therefore waits for the update and is then repeated. It fails with `NO_LEADER` if the
+ * update takes too long.
  */
 export function withoutOldAddresses<Own extends Endpoints>(endpoints: Own, deps: Dependencies): Own {
 	const { nodeName, table, sync } = deps;
 	if (!sync.isBehind()) return endpoints;
 	const { health } = endpoints;
 
+	/** Returns whether the catalog shows one of this node's containers in a state from before the restart. */
 	function isStale({ node, service, checks }: InstanceRecord): boolean {
 		if (node.node !== nodeName || !needsConfirmation(service, deps)) return false;
+		// The catalog already marks the instance as unconfirmed, so clients will avoid it.
 		if (checks.some(({ checkId }) => checkId === unconfirmedCheckId(service.id))) return false;
 
+		const isStillUnconfirmed = table.checks.has(unconfirmedCheckId(service.id));
 		const local = table.services.get(service.id)?.content;
-		return (
-			table.checks.has(unconfirmedCheckId(service.id)) ||
-			local?.address !== service.address ||
-			local.port !== service.port
-		);
+		const hasSameAddress = local?.address === service.address && local?.port === service.port;
+		return isStillUnconfirmed || !hasSameAddress;
 	}
 
 	const serviceAfterCatchUp: typeof health.service = async (name, read) => {
@@ -45,6 +46,8 @@ export function withoutOldAddresses<Own extends Endpoints>(endpoints: Own, deps:
 		);
 	};
 
+	// `serviceNow` is an optional synchronous shortcut for `service`. While the catalog is behind, it returns undefined,
+	// so that callers fall back to `service`.
 	const { serviceNow } = health;
 	return {
 		...endpoints,

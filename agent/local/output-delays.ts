@@ -2,7 +2,10 @@ import type { Clock, Random, Timer } from "../../lib/env/index.ts";
 
 /** Delays catalog writes for checks whose output has changed but whose status has not. */
 export interface OutputDelays {
-	/** Calls `write` after about `waitMs`. Does nothing if a write for this check is already pending. */
+	/**
+	 * Calls `write` after a random delay of 0.5 to 1.5 times `waitMs`. Does nothing if a write for this check is already
+	 * pending.
+	 */
 	delay(checkId: string, write: () => void): void;
 	isWaiting(checkId: string): boolean;
 	cancel(checkId: string): void;

@@ -2,10 +2,12 @@ import type { LocalStore } from "./local-store.ts";
 import { type ContainerRule, needsConfirmation } from "./unconfirmed.ts";
 
 /**
- * Loads the registrations before the agent joins its pool, because the pool must know from the start whether they
- * include containers. The returned store does not read them again. Fails with the errors of `LocalStore.load`.
+ * Loads the stored registrations early, because the agent must know whether they include containers before it joins the
+ * gossip pool. The first `load` of the returned store returns the same result without reading the disk again. Fails
+ * with the errors of `LocalStore.load`.
  */
 export async function readAhead(store: LocalStore, rule: ContainerRule) {
+	// An array, so that the first `load` can pop the result and release its memory.
 	const loaded = [await store.load()];
 	return {
 		hasContainers: loaded.some(({ services }) => services.some(({ content }) => needsConfirmation(content, rule))),

@@ -4,21 +4,25 @@ import type { AgentTokens } from "./agent-tokens.ts";
 import type { RegistrationTable } from "./registration-table.ts";
 import { nodeUnit } from "./wanted-unit.ts";
 
-/** Chooses the tokens with which this agent writes to the catalog. */
+/** Chooses the ACL tokens with which this agent writes to the catalog. */
 export interface RegistrationTokens {
-	/** Returns the token for a unit's service, or for the node itself. */
+	/**
+	 * Returns the token for the service with the ID `unit`, or the agent's own token if `unit` is `nodeUnit` or the
+	 * service no longer exists.
+	 */
 	forUnit(unit: string): string;
 	forCheck(check: CheckContent): string;
 	/** Remembers the tokens of a registration, because they are needed to deregister it after it has left the table. */
-	remember(unit: string, checks: readonly CheckContent[]): void;
-	/** Returns the token for removing a service or a check, and forgets it. */
+	remember(unit: string, written: readonly CheckContent[]): void;
+	/** Returns the remembered token for deregistering a service or a check, and forgets it. */
 	forRemovedService(id: string): string;
 	forRemovedCheck(id: string): string;
 }
 
 /**
- * A registration is written with its own token, or else with the agent's default token. The node, and anything whose
- * token is no longer known, is written with the agent's own token.
+ * A registration is written with the token that it was registered with. Without one, it uses the agent's token for file
+ * registrations or for requests, depending on its source. The node's record, and removals for which no token was
+ * remembered, use the agent's own token.
  */
 export function createRegistrationTokens(table: RegistrationTable, tokens: AgentTokens): RegistrationTokens {
 	/**

@@ -32,7 +32,10 @@ export type Registrations = Pick<
  * the catalog. If a crash interrupts a change before it reaches the disk, that change was never acknowledged.
  */
 export function createRegistrations({ table, store, health, sync }: RegistrationDependencies): Registrations {
-	/** Notifies the clients that are waiting for a change on this agent, and writes the change to the catalog. */
+	/**
+	 * Notifies the clients that are waiting for a change on this agent, and writes the change to the catalog. `units`
+	 * holds the IDs of the affected services, or an empty string for the node.
+	 */
 	function publish(units: Iterable<string>, checkIds?: readonly string[]): Promise<void> {
 		table.notify();
 		return sync.write(units, checkIds);
@@ -51,6 +54,7 @@ export function createRegistrations({ table, store, health, sync }: Registration
 
 		table.setService(service);
 		for (const id of replaced) health.remove(id);
+		// Registering a restored container again confirms its address, so the check that kept it critical is removed.
 		if (table.checks.has(unconfirmedCheckId(content.id))) health.remove(unconfirmedCheckId(content.id));
 		const refreshed = copyToChecks(table, content);
 		for (const check of added) health.add(check, { restored: false });
@@ -155,8 +159,8 @@ function withServiceFields(plan: CheckPlan, service: ServiceContent): CheckPlan 
 }
 
 /**
- * Returns the IDs of the checks that a new registration of a service removes: all except the newly added ones and the
- * maintenance check.
+ * Returns the IDs of the checks that are removed when a service is registered with `replaceExistingChecks`: all of its
+ * checks except the newly added ones and the maintenance check.
  */
 function replacedChecks(table: RegistrationTable, serviceId: string, addedIds: ReadonlySet<string>): string[] {
 	return [...table.checksOf(serviceId)]

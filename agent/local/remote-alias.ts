@@ -18,8 +18,9 @@ const waitMsMax = 5 * 60_000;
 const retryDelay = { firstMs: 1_000, maxMs: 60_000 };
 
 /**
- * Follows the checks of another node, or of one of its services, in the catalog. Reports the status of the alias check
- * immediately and after each change, until the returned function is called.
+ * Runs an alias check, which mirrors the health of another node or of one of its services. Watches the target's checks
+ * in the catalog with blocking queries. Reports the status immediately and after each change, until the returned
+ * function is called. `localNodeName` is the name of this agent's node.
  */
 export function followRemoteAlias(target: AliasTarget, self: string, options: RemoteAliasOptions): () => void {
 	const { endpoints, clock, random } = options;
@@ -36,13 +37,15 @@ export function followRemoteAlias(target: AliasTarget, self: string, options: Re
 
 			failures = 0;
 			const serviceExists = node.value?.services.some(({ id }) => id === target.serviceId) ?? false;
+			const isAliasedNodeMissing = node.value === undefined && target.serviceId === "";
 			options.report(
-				node.value === undefined && target.serviceId === ""
+				isAliasedNodeMissing
 					? { status: "critical", output: `Node ${target.node} could not be found` }
 					: aliasOutcome(target, serviceExists, checks.value, self),
 			);
 
-			// The index goes backwards when a snapshot is restored. In that case, start again from 0.
+			// The index goes backwards when a snapshot is restored. In that case, start again from the lowest index, so that
+			// the next query does not block.
 			const next = checks.index < minIndex ? 0 : checks.index;
 			// Query at most once every 100 ms, however often the node changes.
 			timer = clock.after(100, () => void poll(Math.max(1, next)));

@@ -30,13 +30,15 @@ export async function restoreRegistrations(
 		}
 
 		const report = reports.get(checkId);
-		// A machine without a battery-backed clock may boot in 1970, so never wait longer than the TTL.
+		// A machine without a battery-backed clock may boot in 1970, which puts the stored expiry decades into the future.
+		// The remaining time is therefore capped at the TTL.
 		const leftMs = report === undefined ? 0 : Math.min(check.registered.ttlMs, report.expiresAtMs - clock.nowMs());
 		if (report === undefined || leftMs <= 0) {
 			health.add(check, { restored: true });
 			continue;
 		}
 
+		// The TTL has not expired yet, so the check resumes with its last reported status.
 		const { status, output } = report;
 		health.add({ ...check, current: Object.freeze({ ...check.current, status, output }) }, { restored: true });
 		health.restoreTtl(report, leftMs);
@@ -48,6 +50,6 @@ export async function restoreRegistrations(
  * the check is not running.
  */
 function markDisabled(check: LocalCheck): LocalCheck {
-	const output = "this check runs a command, which enable_script_checks does not allow";
+	const output = "this check is not running because it runs a command and enable_script_checks is disabled";
 	return { ...check, current: Object.freeze({ ...check.current, status: "critical" as const, output }) };
 }

@@ -85,12 +85,15 @@ const checkFields: Fields = {
 	status: { fits: isText, missing: "critical" },
 };
 
-/** Derives the field definitions from an empty record. */
+/** Derives field definitions from a record whose fields all have their zero values. */
 function fieldsLike(empty: object): Fields {
 	return Object.fromEntries(Object.entries(empty).map(([name, value]) => [name, fieldLike(value)]));
 }
 
-/** Returns a field that has the type of this empty value, and uses it as the default. */
+/**
+ * Returns a field that has the type of this zero value, and uses the value as its default. `null` stands for a list of
+ * strings.
+ */
 function fieldLike(empty: unknown): Field {
 	if (typeof empty === "string") return text;
 	if (typeof empty === "number") return number;

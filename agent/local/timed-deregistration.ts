@@ -1,15 +1,18 @@
 import type { Clock, Timer } from "../../lib/env/index.ts";
 import type { LocalCheck } from "./local-agent.ts";
 
-/** Deregisters services with a check that stays critical for too long (`deregister_critical_service_after`). */
+/** Deregisters a service when one of its checks stays critical for too long (`deregister_critical_service_after`). */
 export interface TimedDeregistration {
-	/** Called whenever a check is registered or has a new result. */
+	/**
+	 * Starts the check's timer when it becomes critical, and cancels the timer when it recovers. Call it whenever a check
+	 * is registered or has a new result.
+	 */
 	watch(check: LocalCheck): void;
 	forget(checkId: string): void;
 	close(): void;
 }
 
-/** A lower limit would remove services during short outages. Consul has the same limit. */
+/** The shortest allowed delay, as in Consul. A shorter one would remove services during brief outages. */
 const afterMsMinDefault = 60_000;
 
 export function createTimedDeregistration(
@@ -28,7 +31,8 @@ export function createTimedDeregistration(
 	return {
 		watch({ registered, current: { checkId, serviceId, status } }) {
 			const afterMs = registered.deregisterCriticalServiceAfterMs;
-			if (status !== "critical" || serviceId === "" || afterMs <= 0) forget(checkId);
+			const needsNoTimer = status !== "critical" || serviceId === "" || afterMs <= 0;
+			if (needsNoTimer) forget(checkId);
 			else if (!timers.has(checkId)) {
 				const timer = clock.after(Math.max(afterMsMin, afterMs), () => deregister(serviceId, checkId));
 				timers.set(checkId, timer);

@@ -8,13 +8,18 @@ import type { ServiceContent } from "../endpoints/index.ts";
 import type { LocalCheck, LocalService } from "./local-agent.ts";
 import { maintenanceCheck } from "./maintenance.ts";
 
-/** Decides which restored services must be confirmed by their registrator. */
+/**
+ * After a restart, a container's stored address may be outdated. Its service is therefore "unconfirmed", and has a
+ * critical check, until the registrator registers it again. These settings decide which restored services are treated
+ * this way.
+ */
 export interface ContainerRule {
 	/** Trusts all restored services, like Consul (`-compat`). */
 	readonly trustsContainers?: boolean;
 	/**
-	 * The owner name of a registrator that is known to confirm its services, including those that version 0.3.0
-	 * registered.
+	 * The owner name of a registrator that is known to register its services again (`DISCO_CONTAINER_OWNER`). It
+	 * identifies containers that lack the container metadata, such as those registered by version 0.3.0: their IDs start
+	 * with `OWNER:`.
 	 */
 	readonly containerOwner?: string | undefined;
 }
@@ -25,6 +30,7 @@ export interface ContainerRule {
  */
 export function needsConfirmation({ id, meta }: ServiceContent, rule: ContainerRule): boolean {
 	if (rule.trustsContainers === true) return false;
+
 	const { containerOwner: owner } = rule;
 	return meta?.[containerKey] !== undefined || (owner !== undefined && isOwnedContainer(owner, id, meta));
 }
@@ -44,7 +50,8 @@ export function createUnconfirmedCheck({ content: service, token }: LocalService
 }
 
 /**
- * Returns whether a check is stored on disk. The checks for unconfirmed services are not, because older versions would
+ * Returns whether a check is stored on disk, which applies to checks that were registered through the API. The checks
+ * that mark services as unconfirmed are not stored, because after a downgrade, an older version would load them and
  * never remove them.
  */
 export function isStored({ source, current }: LocalCheck): boolean {

@@ -12,16 +12,18 @@ import { nodeUnit } from "./wanted-unit.ts";
 export interface UnitWrites {
 	/**
 	 * Writes a changed unit. If `checkIds` is given, only those checks are compared, so that updating one check stays
-	 * cheap on a node with ten thousand. Resolves when the catalog has accepted or rejected the change; a rejected change
-	 * is retried at the next comparison. Keeps retrying while no leader is known.
+	 * cheap on a node with ten thousand checks. Resolves when the catalog has accepted or rejected the change; a rejected
+	 * change is retried at the next comparison. Keeps retrying while no leader is known.
 	 */
 	push(unit: string, checkIds?: Iterable<string>): Promise<void>;
 
 	/**
-	 * Call this before reading the catalog, then pass the units that were read, and the `names` of all wanted units, to
-	 * the returned function. That function pushes each unit that differs from its wanted state, ignoring what was read
-	 * for units that were written in the meantime. It resolves to false if it had to skip a unit in the catalog that has
-	 * never been compared.
+	 * Starts a full comparison. Call this before reading the catalog, then call the returned function with the units that
+	 * were read (`found`) and the `names` of all units that should exist. That function pushes each unit that differs
+	 * from its desired state.
+	 *
+	 * If a unit was written during the read, what was read for it may be outdated and is ignored. The function resolves
+	 * to false if such a unit has never been compared before, so the caller should compare again.
 	 */
 	beginComparison(): (found: ReadonlyMap<string, PresentUnit>, names: Iterable<string>) => Promise<boolean>;
 
@@ -29,6 +31,7 @@ export interface UnitWrites {
 }
 
 interface UnitState {
+	/** What the catalog holds for this unit, as far as this agent knows. */
 	present: PresentUnit;
 	/**
 	 * Whether `present` was ever read from the catalog. If not, the catalog may hold additional entries from before the
@@ -37,7 +40,7 @@ interface UnitState {
 	isCompared: boolean;
 	/** The IDs of the checks that the next write must compare, or "all" for the whole unit. */
 	pending: Set<string> | "all";
-	/** `version` counts the changes. `doneVersion` is the last one that was written to the catalog. */
+	/** `version` counts the changes. `settledVersion` is the last change that the catalog has accepted or rejected. */
 	version: number;
 	doneVersion: number;
 	running: boolean;
@@ -91,6 +94,7 @@ export function createUnitWrites(
 		return done;
 	}
 
+	/** Writes the unit until no change is pending, or until a write fails and a retry is scheduled. */
 	async function run(unit: string, state: UnitState): Promise<void> {
 		if (state.running) return;
 		state.running = true;
@@ -135,7 +139,8 @@ export function createUnitWrites(
 	/** Retries all failed writes immediately, because the catalog is accepting writes again. */
 	function retryAll(): void {
 		isFailing = false;
-		// Do this only rarely, because servers that are rate-limiting writes need the backoff.
+		// Do this at most once per `retryMsMax`. Servers that rate-limit writes accept some and reject others, and retrying
+		// everything after each success would defeat the backoff.
 		if (clock.monotonicMs() - retriedAllAtMs < retryMsMax) return;
 		retriedAllAtMs = clock.monotonicMs();
 		for (const [unit, state] of states) if (state.retry !== undefined) void run(unit, state);
@@ -145,17 +150,20 @@ export function createUnitWrites(
 	function forgetIfGone(unit: string, state: UnitState): void {
 		const { present, running, doneVersion, version } = state;
 		const isEmpty = present.service === undefined && present.checks.size === 0;
-		if (isEmpty && !running && doneVersion >= version && !writer.differs(unit, present)) states.delete(unit);
+		const isIdle = !running && doneVersion >= version;
+		if (isEmpty && isIdle && !writer.differs(unit, present)) states.delete(unit);
 	}
 
 	return {
 		push,
+
 		beginComparison() {
 			const versionsBefore = new Map([...states].map(([unit, state]) => [unit, state.version]));
 			return async (found, names) => {
 				for (const unit of new Set([...found.keys(), ...states.keys(), ...names])) {
 					const state = getOrCreateState(unit);
-					// A unit that was written while the catalog was being read is newer than what was read.
+					// If the unit was written while the catalog was being read, `present` is newer than what was read, so keep
+					// it.
 					if (state.running || state.version !== (versionsBefore.get(unit) ?? 0)) continue;
 					state.present = found.get(unit) ?? { checks: new Map() };
 					state.isCompared = true;
@@ -194,7 +202,7 @@ function newState(): UnitState {
 	};
 }
 
-/** Marks the changes up to `version` as written, and resolves the `push` calls that are waiting for them. */
+/** Marks the changes up to `version` as settled, and resolves the `push` calls that are waiting for them. */
 function settle(state: UnitState, version: number): void {
 	state.doneVersion = Math.max(state.doneVersion, version);
 	for (let first = state.waiters[0]; first !== undefined && first.version <= version; first = state.waiters[0]) {

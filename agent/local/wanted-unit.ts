@@ -12,8 +12,8 @@ export interface OwnRegistrations {
 }
 
 /**
- * The name of the unit that holds the node's own checks and the `consul` service. Every other unit is named after its
- * service ID.
+ * The catalog is written in units. Each service with its checks is a unit that is named after the service's ID. This is
+ * the name of the one additional unit, which holds the node's own checks and the `consul` service.
  */
 export const nodeUnit = "";
 

@@ -9,10 +9,14 @@ import type { StateMachine } from "./replicated-log.ts";
 import { type AssembledSnapshot, RestoreAssembler } from "./restore-entries.ts";
 import { SnapshotSchedule, type SnapshotScheduleOptions } from "./snapshot-schedule.ts";
 
-/** Number of entries that are applied before other tasks get a turn. */
+/** Number of entries that are applied before the applier yields to the event loop. */
 const sliceEntriesMax = 512;
+/**
+ * Number of entries that stay in the log after a snapshot, so that followers that are slightly behind do not need the
+ * snapshot.
+ */
 const trailingEntriesDefault = 10_240;
-/** No entries are kept after a snapshot if the log in memory is larger than this. */
+/** If the log in memory is larger than this, no such trailing entries are kept. */
 const trailingBytesDefault = 64 * 1024 * 1024;
 
 /** The delay before a failed snapshot is retried when a follower needs one. */
@@ -29,11 +33,14 @@ interface ApplierOptions<Result> extends SnapshotScheduleOptions {
 	readonly store: RaftStore;
 	readonly machine: StateMachine<Result>;
 	readonly proposals: Proposals<Result>;
-	/** Head of the snapshot that the state was restored from. */
+	/** The metadata of the snapshot that the state was restored from. */
 	readonly head: SnapshotHead | undefined;
 	readonly trailingBytes?: number;
 	readonly trailingEntries?: number | undefined;
-	/** Called when more entries can be applied, after other tasks have had a turn. */
+	/**
+	 * Called when the applier has paused and is ready to continue. The callback must arrange another call to
+	 * `applyCommitted`.
+	 */
 	readonly onMore: () => void;
 	readonly onFailed: (error: unknown) => void;
 	readonly onSnapshotFailed?: (error: unknown) => void;
@@ -67,7 +74,10 @@ export class Applier<Result> {
 		return this.#appliedIndex;
 	}
 
-	/** How far the state machine's indexes are ahead of the log's. */
+	/**
+	 * The offset that is added to a log index to get the state machine's index. It grows when a snapshot with higher
+	 * indexes than the log's is restored.
+	 */
 	get indexOffset(): number {
 		return this.#indexOffset;
 	}
@@ -99,7 +109,7 @@ export class Applier<Result> {
 		this.#maybeSnapshot();
 	}
 
-	/** Resolves `waiting` when everything through `index` is applied. */
+	/** Resolves `waiter` when everything through `index` is applied. */
 	whenApplied(index: number, waiting: Waiter): void {
 		if (this.#appliedIndex >= index) waiting.resolve();
 		else this.#waits.push({ index, waiting });
@@ -131,6 +141,7 @@ export class Applier<Result> {
 	#apply(entry: Entry): boolean {
 		this.#schedule.applied(entry.data.length);
 		if (entry.type === "restore") return this.#applyRestore(entry);
+		// A no-op is a new leader's first entry, so a restore that the previous leader began will never be finished.
 		if (entry.type === "no-op") this.#assembler.abandon();
 
 		const index = entry.index + this.#indexOffset;
@@ -154,6 +165,10 @@ export class Applier<Result> {
 		}, this.#options.onFailed);
 	}
 
+	/**
+	 * Applies one of the entries that a restored snapshot is split into. The last one replaces the state. Returns false
+	 * in that case, because the following entries must wait.
+	 */
 	#applyRestore(entry: Entry): boolean {
 		const whole = this.#assembler.add(entry.data);
 		const done = (error?: DiscoError) => {
@@ -163,7 +178,8 @@ export class Applier<Result> {
 		};
 
 		if (whole === undefined || whole === "discarded") {
-			// If the snapshot was discarded, fail the proposal so that the caller does not assume that it was restored.
+			// Either more entries of this snapshot follow, or its earlier entries were discarded after a change of leader. In
+			// the second case, fail the proposal so that the caller does not assume that the snapshot was restored.
 			done(whole === undefined ? undefined : leadershipLost());
 			return true;
 		}
@@ -203,8 +219,9 @@ export class Applier<Result> {
 
 	#maybeSnapshot(): void {
 		const { raft, clock } = this.#options;
-		const isWanted = raft.snapshotWanted && clock.monotonicMs() >= this.#retryAtMs;
-		if (!(isWanted || this.#schedule.isDue) || this.#snapshotting !== undefined) return;
+		const isNeededByFollower = raft.snapshotWanted && clock.monotonicMs() >= this.#retryAtMs;
+		const isDue = isNeededByFollower || this.#schedule.isDue;
+		if (!isDue || this.#snapshotting !== undefined) return;
 
 		const current = this.currentSnapshot();
 		if (current === undefined) return;
@@ -220,10 +237,11 @@ export class Applier<Result> {
 	currentSnapshot(): { readonly head: SnapshotHead; readonly pieces: Iterable<Uint8Array> } | undefined {
 		const { raft, machine } = this.#options;
 		const index = this.#appliedIndex;
-		// A snapshot includes the configuration as of its index. The committed configuration matches only once everything
-		// committed has been applied.
-		if (this.#busy !== undefined || index !== raft.commitIndex || index === 0 || this.#assembler.active)
-			return undefined;
+		// A snapshot must include the cluster configuration as of its index. Raft only provides the configuration as of the
+		// commit index, so the two indexes must be equal.
+		const isFullyApplied = this.#busy === undefined && index === raft.commitIndex;
+		if (!isFullyApplied || index === 0 || this.#assembler.active) return undefined;
+		// The state machine returns a promise while it still has deferred work to do.
 		if (machine.settled?.() !== undefined) return undefined;
 
 		const term = raft.termAt(index);
@@ -239,10 +257,12 @@ export class Applier<Result> {
 
 		try {
 			await store.takeSnapshot(head, pieces, () => {
-				const trailing =
-					raft.logSizeBytes > (this.#options.trailingBytes ?? trailingBytesDefault) ? 0 : trailingEntries;
-				raft.snapshotTaken(head, Math.max(0, head.index - trailing));
-				// Entries after the snapshot must stay on disk, even if they are no longer in memory (`forgetApplied`).
+				const isLogTooLarge = raft.logSizeBytes > (this.#options.trailingBytes ?? trailingBytesDefault);
+				const trailingCount = isLogTooLarge ? 0 : trailingEntries;
+				raft.snapshotTaken(head, Math.max(0, head.index - trailingCount));
+
+				// Return the index through which entries may be removed from the disk. Entries after the snapshot must stay
+				// there, even if `Raft.forgetApplied` has already removed them from memory.
 				return Math.min(head.index, raft.compactedIndex);
 			});
 		} catch (error) {

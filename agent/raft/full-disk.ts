@@ -19,6 +19,7 @@ interface FullDiskOptions {
 export class FullDisk {
 	readonly #options: FullDiskOptions;
 	#problem: DiscoError | undefined;
+	/** Ends the current pause between two attempts early. */
 	#endPause: () => void = () => undefined;
 	#stopped = false;
 

@@ -4,16 +4,16 @@ import { DiscoError } from "../../lib/errors.ts";
 import type { HardState, Server } from "./core/index.ts";
 
 /**
- * The file that stores the term and the vote (Raft figure 2). It has two lines, JSON and its CRC-32, and is replaced
- * atomically. A server that has lost the file could vote twice in one term, so in a multi-server cluster it must not
- * start without it (see `hardStateWithoutFile`).
+ * The file that stores Raft's "hard state": the term and the vote (Raft figure 2). It has two lines, the JSON and its
+ * CRC-32, and is replaced atomically. A server that has lost the file could vote twice in one term, so in a
+ * multi-server cluster it must not start without it (see `replaceLostHardState`).
  */
 const fileName = "vote";
 
 export interface StoredHardState extends HardState {
 	/**
-	 * The first index of the newest segment, or 0 if there were no segments. If that segment is missing, entries have
-	 * been lost. Undefined if an older version wrote the file.
+	 * The first index of the newest log segment, or 0 if there were no segments. It is recorded here so that the next
+	 * startup can detect that the segment's file was deleted. Undefined if an older version wrote the file.
 	 */
 	readonly newestSegment?: number | undefined;
 }
@@ -40,7 +40,10 @@ export async function readHardState(disk: Disk, dir: string): Promise<StoredHard
 	return { ...stored, votedFor: stored.votedFor === "" ? undefined : stored.votedFor };
 }
 
-/** More terms than a server could have started since its last entry was stored. */
+/**
+ * The number of terms to skip when the file is lost. It is more than a server could have started since it stored its
+ * last entry, so the resulting term has never been used.
+ */
 const termsSkipped = 1_000;
 
 /**

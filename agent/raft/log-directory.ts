@@ -5,14 +5,16 @@ import { unknownFormat } from "./segment-scan.ts";
 /**
  * Files in the log directory:
  *
- * - `raft.db`: one line with the name and version of the layout. Consul keeps its log in a database with this name. If
- *   Consul is started on our directory, it therefore rejects the file instead of starting with an empty state next to
- *   ours. Likewise, disco rejects Consul's database
+ * - `raft.db`: one line with the name and version of the layout, which is `localFormat` for the single-server log of
+ *   older versions and `raftFormat` otherwise. The file deliberately has the same name as Consul's database, so that
+ *   Consul fails if it is started on our directory, instead of starting with an empty state. Likewise, disco rejects
+ *   Consul's database
+ * - `vote`: the current term and vote (`hard-state.ts`)
  * - `peers.info`: instructions for operators whose cluster has lost servers
- * - `log-NUMBER`: a segment; the number (20 digits, so that names sort) is the index of its first entry
+ * - `log-NUMBER`: a segment of the log; the number (20 digits, so that names sort) is the index of its first entry
  * - `snapshot-NUMBER`: the state after entry NUMBER
- * - `upgraded-NUMBER`: a snapshot that replaces everything else when Raft takes over the log of a single server
- *   (`upgrade-local.ts`)
+ * - `upgraded-NUMBER`: a staged snapshot that replaces all other files when a single-server log is converted to a Raft
+ *   log (`upgrade-local.ts`)
  * - `*.tmp`: left behind by a crash, removed at the next start
  */
 export const localFormat = "disco-log 1";
@@ -21,7 +23,7 @@ const layoutFile = "raft.db";
 export const stagedPrefix = "upgraded-";
 /** The name that older versions gave the layout file. */
 const previousLayoutFile = "format";
-/** Longer than the name of any layout. */
+/** The size limit for the layout file. A larger file cannot be ours. */
 const layoutBytesMax = 64;
 
 const peersInfo = `If so many servers in this datacenter are lost that no leader can be elected, stop the remaining servers, write the same file
@@ -61,20 +63,20 @@ export async function writeRaftLayout(disk: Disk, dir: string): Promise<void> {
 
 /** Returns the names of the log files that should be in the directory but are missing. */
 export async function missingFiles(disk: Disk, dir: string, { segments, snapshots }: LogFiles): Promise<string[]> {
-	const found = await disk.list(dir);
+	const presentNames = await disk.list(dir);
 	const expected = [
 		layoutFile,
 		"vote",
 		...segments.map((first) => `log-${padIndex(first)}`),
 		...snapshots.map((index) => `snapshot-${padIndex(index)}`),
 	];
-	return expected.filter((name) => !found.includes(name));
+	return expected.filter((name) => !presentNames.includes(name));
 }
 
 /**
- * Creates the directory if needed, removes leftovers from a crash, and returns the log's files. `upgrade` converts a
- * directory that has the previous layout. Fails with `LOG_FORMAT_UNKNOWN` if the directory has any other version or
- * layout.
+ * Creates the directory if needed, removes leftovers from a crash, and returns the log's files. `upgrade` is called if
+ * the directory has the single-server layout, or if an earlier upgrade was interrupted. Fails with `LOG_FORMAT_UNKNOWN`
+ * if the layout is not `expectedFormat`.
  */
 export async function openLogDir(
 	disk: Disk,
@@ -102,6 +104,8 @@ export async function openLogDir(
 	if (layout !== undefined && layout !== knownFormat)
 		throw unknownFormat(path, JSON.stringify(layout), JSON.stringify(knownFormat));
 
+	// Write the layout file if the directory is new, or if the file is missing, has its old name or was blanked by a
+	// power failure.
 	if (layout === undefined || !names.includes(layoutFile) || isBlank((await disk.read(path)) ?? new Uint8Array())) {
 		await disk.writeAtomic(path, new TextEncoder().encode(`${knownFormat}\n`));
 		if (names.includes(previousLayoutFile)) await disk.remove(`${dir}/${previousLayoutFile}`);
@@ -131,8 +135,8 @@ export async function readLogLayout(disk: Disk, dir: string): Promise<string | u
 }
 
 /**
- * Returns true if the bytes look like our layout file after a power failure: empty or all zeros. The length must match
- * one of our layout names, because other programs' databases also begin with zeros.
+ * Returns true if the bytes look like our layout file after a power failure: empty or all zeros. The length must also
+ * match that of our layout file, so that another program's zero-filled database is not mistaken for it.
  */
 function isBlank(bytes: Uint8Array): boolean {
 	const isOurs = [0, localFormat.length + 1, raftFormat.length + 1].includes(bytes.length);
@@ -140,13 +144,14 @@ function isBlank(bytes: Uint8Array): boolean {
 }
 
 /**
- * Infers the layout from the other files. The previous layout had no vote file, and the upgrade writes that file last.
+ * Infers the layout from the other files when the layout file is missing or blank. Only the Raft layout has a vote
+ * file, so log files without one belong to the single-server layout. An upgrade writes the vote file only after it has
+ * converted the data.
  */
 function inferLayout(names: readonly string[]): string | undefined {
 	if (names.includes("vote")) return raftFormat;
-	return parseFileNumbers(names, "log-").length + parseFileNumbers(names, "snapshot-").length > 0
-		? localFormat
-		: undefined;
+	const logFileCount = parseFileNumbers(names, "log-").length + parseFileNumbers(names, "snapshot-").length;
+	return logFileCount > 0 ? localFormat : undefined;
 }
 
 function parseFileNumbers(names: readonly string[], prefix: string): number[] {

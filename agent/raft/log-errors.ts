@@ -27,7 +27,10 @@ export function noLeader(): DiscoError {
 	);
 }
 
-/** The proposal may still be committed, so the caller has to check. */
+/**
+ * Returns the error for a write whose outcome is unknown. The next leader may still commit it, so the caller has to
+ * check.
+ */
 export function leadershipLost(): DiscoError {
 	return new DiscoError(
 		"LEADERSHIP_LOST",
@@ -36,7 +39,10 @@ export function leadershipLost(): DiscoError {
 	);
 }
 
-/** The write was not executed. Unlike with `LOG_FAILED`, the log accepts writes again once the cause is resolved. */
+/**
+ * Returns the error for a write that was not executed. Unlike after `LOG_FAILED`, the log accepts writes again once the
+ * cause is resolved.
+ */
 export function logUnavailable(message: string, cause?: unknown): DiscoError {
 	return new DiscoError("LOG_UNAVAILABLE", message, { retryable: true, ...(cause === undefined ? {} : { cause }) });
 }
@@ -47,7 +53,7 @@ export function diskFull(dir: string, cause: unknown): DiscoError {
 	return logUnavailable(message, cause);
 }
 
-/** The write was waiting for disk space, and may still be committed later. */
+/** Returns the error for a write that has waited too long for disk space. It may still be committed later. */
 export function waitedForSpace(dir: string): DiscoError {
 	return new DiscoError(
 		"LOG_FULL",

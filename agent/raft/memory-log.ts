@@ -9,6 +9,7 @@ import type { Committed, ForeignSnapshot, LogState, ReplicatedLog, StateMachine 
  */
 export class MemoryLog<Result> implements ReplicatedLog<Result> {
 	readonly #machine: StateMachine<Result>;
+	/** `stopped`: not started yet, or closed. `leader`: running. `failed`: a command could not be applied. */
 	#role: "stopped" | "leader" | "failed" = "stopped";
 	#failure: DiscoError | undefined;
 	#index = 0;
@@ -21,7 +22,8 @@ export class MemoryLog<Result> implements ReplicatedLog<Result> {
 
 	async start(): Promise<void> {
 		this.#role = "leader";
-		// Index 1 is reserved, because the durable log also begins with an internal entry.
+		// The durable log uses index 1 for an internal entry. Skip it here too, so that both logs give commands the same
+		// indexes.
 		this.#index = 1;
 	}
 
@@ -85,6 +87,7 @@ export class MemoryLog<Result> implements ReplicatedLog<Result> {
 
 	#assertRunning(): void {
 		if (this.#failure !== undefined) throw this.#failure;
+		// An index of 0 means that `start` has never been called.
 		if (this.#role !== "leader") throw this.#index === 0 ? logNotStarted() : logClosed();
 	}
 }

@@ -1,9 +1,12 @@
 import type { Clock } from "../../lib/env/index.ts";
 
-/** The number of bytes to yield between two pauses. Processing that much takes a few milliseconds. */
+/** The number of bytes that are passed on between two pauses. Processing that much takes a few milliseconds. */
 const sliceBytes = 512 * 1024;
 
-/** Yields the pieces, with pauses between them, so that a large snapshot does not block the event loop. */
+/**
+ * Passes on the pieces of a snapshot, and pauses after every `sliceBytes`, so that processing a large snapshot does not
+ * block the event loop.
+ */
 export async function* paced(
 	pieces: Iterable<Uint8Array>,
 	giveWay: () => Promise<void>,
@@ -19,7 +22,7 @@ export async function* paced(
 	}
 }
 
-/** Returns a function that lets all other tasks of the process run, such as Raft's heartbeats. */
+/** Returns a function that yields to the event loop, so that other tasks, such as Raft's heartbeats, can run. */
 export function createYielder(clock: Clock): () => Promise<void> {
 	return () => new Promise((resolve) => void clock.after(0, resolve));
 }

@@ -4,7 +4,9 @@ const reportEveryMs = 2_000;
 
 /** Progress while recovering a long log. */
 export interface RecoveryProgress {
+	/** Whether the entries are being read from the disk or applied to the state machine. */
 	readonly stage: "read" | "applied";
+	/** The number of entries that have been read or applied so far. */
 	readonly entryCount: number;
 	/** The total number of entries, or undefined if it is not known. */
 	readonly ofCount?: number;
@@ -27,11 +29,12 @@ export class ProgressReporter {
 		const nowMs = this.#clock.monotonicMs();
 		this.#reportAtMs ??= nowMs + reportEveryMs;
 		if (nowMs < this.#reportAtMs) return;
+
 		this.#reportAtMs = nowMs + reportEveryMs;
 		this.#report(progress);
 	}
 
-	/** Ends the current task. The next call to `at` begins a new one. */
+	/** Ends the current task. The next call to `update` begins a new one. */
 	done(): void {
 		this.#reportAtMs = undefined;
 	}

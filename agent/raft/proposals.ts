@@ -17,7 +17,10 @@ interface Proposal<Result> {
 /** The number of settled proposals that may accumulate before the list is trimmed. */
 const settledMax = 1_024;
 
-/** This leader's pending proposals. */
+/**
+ * The commands that this leader has appended to the log and whose callers are still waiting for a result. A proposal is
+ * "settled" once its promise has been resolved or rejected.
+ */
 export class Proposals<Result> {
 	/** Sorted by index, which is also the order in which they settle. A map would be several times slower. */
 	#list: Proposal<Result>[] = [];
@@ -34,7 +37,8 @@ export class Proposals<Result> {
 	}
 
 	add(proposal: Proposal<Result>): void {
-		// Another leader may have overwritten the end of the log before this server was re-elected.
+		// Pending proposals at or after the new one's index can no longer succeed: another leader overwrote their entries
+		// before this server was re-elected.
 		while (this.count > 0 && (this.#list.at(-1) as Proposal<Result>).index >= proposal.index) {
 			const replaced = this.#list.pop() as Proposal<Result>;
 			this.#sizeBytes -= replaced.sizeBytes;
@@ -46,8 +50,8 @@ export class Proposals<Result> {
 	}
 
 	/**
-	 * Settles the proposal at `index`, if any. `term` is the term of the applied entry. `outcome` is its result, or an
-	 * error that is the same on all servers.
+	 * Settles the proposals through `index`, after the entry at that index was applied. `term` is the term of that entry.
+	 * `outcome` is its result, or an error that is the same on all servers.
 	 */
 	applied(index: number, term: number, outcome: Committed<Result> | DiscoError): void {
 		for (;;) {
@@ -57,7 +61,8 @@ export class Proposals<Result> {
 			this.#settled++;
 			this.#sizeBytes -= proposal.sizeBytes;
 
-			// A snapshot may have replaced the entries of earlier proposals.
+			// The result of an earlier proposal is unknown, because its entry was skipped when a snapshot was installed. A
+			// different term means that another leader overwrote the entry.
 			if (proposal.index < index || proposal.term !== term) proposal.reject(leadershipLost());
 			else if (outcome instanceof DiscoError) proposal.reject(outcome);
 			else proposal.resolve(outcome);

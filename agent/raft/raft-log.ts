@@ -25,7 +25,7 @@ export interface RaftLogOptions<Result> extends RaftLoopOptions<Result> {
 	 * it steps down. Other code may read the state to decide what to propose only between these two calls.
 	 */
 	readonly onLeading?: (leading: boolean) => void;
-	/** Called when this server wins an election. Its state may still be behind. */
+	/** Called when this server wins an election. It may not have applied all committed entries yet. */
 	readonly onElected?: (term: number) => void;
 }
 
@@ -42,7 +42,10 @@ export interface ClusterView {
 	readonly followers: readonly { readonly id: string; readonly matchIndex: number; readonly silentMs: number }[];
 }
 
-/** A log that is replicated with Raft. Every confirmed write is durable on a quorum of voters. */
+/**
+ * A log that is replicated with Raft. Every confirmed write is durable on a quorum of voters. This class tracks the
+ * callers that are waiting for results; `RaftLoop` drives the algorithm, the disk and the network.
+ */
 export class RaftLog<Result> implements ReplicatedLog<Result> {
 	readonly #options: RaftLogOptions<Result>;
 	readonly #proposals = new Proposals<Result>();
@@ -54,6 +57,7 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 	/** The last value that `onLeading` was called with. */
 	#established = false;
 	#startedMs = 0;
+	/** The configuration changes that are waiting to be committed. */
 	#changes: { readonly index: number; readonly term: number; readonly waiting: Waiter }[] = [];
 
 	constructor(options: RaftLogOptions<Result>) {
@@ -111,28 +115,30 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 
 	async restore({ giveWay, ...snapshot }: ForeignSnapshot): Promise<number> {
 		let lastIndex = 0;
-		let waiting: Promise<Committed<Result>>[] = [];
-		const settle = async () => {
-			for (const { index } of await Promise.all(waiting)) lastIndex = index;
-			waiting = [];
+		let inFlight: Promise<Committed<Result>>[] = [];
+		const waitForInFlight = async () => {
+			for (const { index } of await Promise.all(inFlight)) lastIndex = index;
+			inFlight = [];
 		};
 
 		for (const data of restoreCommands(snapshot)) {
 			const proposed = this.#propose("restore", data);
-			// `settle` reports the error later. This keeps it from counting as an unhandled rejection in the meantime.
+			// `waitForInFlight` reports the error later. This handler keeps it from counting as an unhandled rejection in the
+			// meantime.
 			proposed.catch(() => undefined);
-			waiting.push(proposed);
-			if (waiting.length === restoreInFlightMax) await settle();
+			inFlight.push(proposed);
+			if (inFlight.length === restoreInFlightMax) await waitForInFlight();
 			await giveWay();
 		}
 
-		await settle();
+		await waitForInFlight();
 		return lastIndex;
 	}
 
 	/**
-	 * Changes the members of the cluster. Resolves with the index of the change when it is committed. Fails with the
-	 * errors of `core/change-configuration.ts` and with `LEADERSHIP_LOST`.
+	 * Changes the members of the cluster. `previousIndex` is the index of the configuration that the change is based on,
+	 * or 0 for any. Resolves with the index of the change when it is committed. Fails with the errors of
+	 * `core/change-configuration.ts` and with `LEADERSHIP_LOST`.
 	 */
 	async changeConfiguration(change: ConfigurationChange, previousIndex = 0): Promise<number> {
 		const loop = this.#requireLoop();
@@ -232,12 +238,16 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 
 		const index = loop.propose(type, data);
 		const { term } = loop.raft;
-		// Without `await`, the result would take three turns of the microtask queue instead of one.
+		// `return await` is deliberate: returning the promise itself would take three microtasks instead of one.
 		return await new Promise((resolve, reject) => {
 			this.#proposals.add({ index, term, sizeBytes: data.length, resolve, reject });
 		});
 	}
 
+	/**
+	 * Reacts to what the loop's last step changed: a failure, committed configuration changes, and gained or lost
+	 * leadership.
+	 */
 	#onStep(failure: DiscoError | undefined): void {
 		if (failure !== undefined) {
 			this.#failure = failure;
@@ -279,6 +289,7 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 		const due = this.#changes.filter(({ index }) => index <= commitIndex);
 		this.#changes = this.#changes.filter(({ index }) => index > commitIndex);
 		for (const { index, term, waiting } of due) {
+			// A different term means that another leader overwrote the entry.
 			if (this.#loop?.raft.termAt(index) === term) waiting.resolve();
 			else waiting.reject(leadershipLost());
 		}

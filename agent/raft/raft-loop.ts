@@ -46,8 +46,8 @@ export interface RaftLoopOptions<Result> {
 	/** Number of entries that are kept after a snapshot, for followers that are slightly behind (default 10,240). */
 	readonly trailingEntries?: number | undefined;
 	/**
-	 * Limits the entries in one call (default: 256). A low limit keeps followers behind for longer, which helps
-	 * simulations find more bugs.
+	 * Limits the entries in one AppendEntries call (default: 256). Simulations set a low limit, because it keeps
+	 * followers behind for longer, which exposes more bugs.
 	 */
 	readonly appendEntriesMax?: number | undefined;
 	/** Lets tests override the rules from the Raft paper. */
@@ -64,7 +64,7 @@ export interface RaftLoopOptions<Result> {
 	readonly onProgress?: (progress: RecoveryProgress) => void;
 }
 
-/** Limits the entries in one call. */
+/** Limits the entries in one AppendEntries call to a follower. */
 const appendEntriesMaxDefault = 256;
 /** Limits the size of a call that has more than one entry. */
 const appendBytesMax = 512 * 1024;
@@ -95,9 +95,12 @@ interface ReceivedSnapshot {
 }
 
 /**
- * Drives the Raft core: stores its batches and then acts on their outputs, applies committed entries, and calls `tick`
- * on schedule. After a failure, it stops permanently and replies to no more requests, so that the server never confirms
- * an entry that is not on its disk.
+ * Connects the Raft core, which does no I/O, to the clock, the disk and the network. After each event, the loop runs a
+ * "step": it carries out the core's outputs (calls and replies), applies committed entries, starts storing the next
+ * batch of changes, and sets the timer.
+ *
+ * After a failure, the loop stops permanently and replies to no more requests, so that the server never confirms an
+ * entry that is not on its disk.
  */
 export class RaftLoop<Result> {
 	readonly raft: Raft;
@@ -112,13 +115,25 @@ export class RaftLoop<Result> {
 	#running = true;
 	#isStepScheduled = false;
 	#storing: Promise<void> | undefined;
-	/** Whether entries are being written. When the write finishes, the next batch is written and a step follows. */
+	/**
+	 * Whether entries are being written to the disk. When the write finishes, the next batch is written and a step
+	 * follows.
+	 */
 	#isWriting = false;
+	/** A snapshot from the leader that has been received completely and is waiting to be installed. */
 	#arrived: ReceivedSnapshot | undefined;
 	#receiving = false;
+	/**
+	 * Set while a snapshot is being installed or the directory is being rewritten. No entries are applied during that
+	 * time.
+	 */
 	#installing = false;
+	/** Whether files were deleted from the log directory, so that it must be rewritten. */
 	#rewriteDue = false;
-	/** When the last timer was due, and when the core's clock was last updated. */
+	/**
+	 * When the most recent timer was due, and when the core's clock was last updated. `#tick` uses both to detect a
+	 * stall.
+	 */
 	#dueMs = Number.POSITIVE_INFINITY;
 	#tickedMs = 0;
 	#timer: { readonly timer: Timer; readonly dueMs: number } | undefined;
@@ -184,7 +199,10 @@ export class RaftLoop<Result> {
 		return this.#running;
 	}
 
-	/** Updates the core's time, calls `act`, and schedules a step for its outputs. Errors from `act` propagate. */
+	/**
+	 * Updates the core's time, calls `action` with the core, and schedules a step for the resulting outputs. Errors from
+	 * `action` propagate.
+	 */
 	with<Value>(act: (raft: Raft) => Value): Value {
 		this.#tick();
 		this.poke();
@@ -195,17 +213,18 @@ export class RaftLoop<Result> {
 	propose(type: "command" | "barrier" | "restore", data: Uint8Array): number {
 		const { raft } = this;
 		this.#tick();
-		// The only server of a cluster runs a step after the current write anyway. Under load, this saves one step per
-		// entry.
+		// If this server has no followers and is already writing, there is nothing to send, and a step follows that write
+		// anyway. Not scheduling another one saves one step per entry under load.
 		if (!this.#isWriting || !raft.leadsAlone) this.poke();
 		return raft.propose(type, data);
 	}
 
+	/** Handles a request from another server. `state` holds the bytes that follow a snapshot request. */
 	handle(request: Request, state: AsyncIterable<Uint8Array> | undefined, reply: (response: Response) => void): void {
 		this.#guarded(() => {
 			this.#tick();
 			const { term, lastIndex } = this.raft;
-			// The log must not change while a snapshot is replacing the state. The leader will retry.
+			// The log must not change while a snapshot is replacing the state, so reject new entries. The leader will retry.
 			if (this.#installing && request.kind === "append" && request.entries.length > 0)
 				reply({ term, success: false, lastIndex, noRetryBackoff: false });
 			else this.raft.receive(request, { reply, state } satisfies IncomingRequest);
@@ -224,8 +243,8 @@ export class RaftLoop<Result> {
 	}
 
 	/**
-	 * Rewrites the log directory if files were deleted from it, and returns their names. Writes to a deleted file that is
-	 * still open succeed, but are lost when the process exits.
+	 * Schedules a rewrite of the log directory if files were deleted from it, and returns their names. This check is
+	 * needed because writes to a deleted file that is still open succeed, but are lost when the process exits.
 	 */
 	async restoreFiles(): Promise<readonly string[]> {
 		// A server that has not joined a cluster yet has nothing to rewrite.
@@ -253,6 +272,7 @@ export class RaftLoop<Result> {
 	/** Passes the current time to the core, and reports a stall if the timer is overdue. */
 	#tick(): void {
 		const nowMs = this.#options.clock.monotonicMs();
+		// Measure from the later of the two times, so that the same stall is not reported again by the next tick.
 		const dueMs = Math.max(this.#dueMs, this.#tickedMs);
 		this.#tickedMs = nowMs;
 		if (nowMs - dueMs > stallMs) this.raft.stalled(nowMs);
@@ -279,6 +299,7 @@ export class RaftLoop<Result> {
 		this.#storing = undefined;
 	}
 
+	/** Stores the next batch, or else installs a received snapshot. Returns false if there is nothing more to do. */
 	async #storeNext(): Promise<boolean> {
 		if (this.#rewriteDue) await this.#rewrite();
 
@@ -332,8 +353,8 @@ export class RaftLoop<Result> {
 	}
 
 	/**
-	 * Writes a snapshot of the current state, and all entries after it. Does nothing while entries are being applied; the
-	 * next step tries again.
+	 * Rewrites the log directory with a snapshot of the current state and all entries after it. Does nothing while
+	 * entries are being applied; the next step tries again.
 	 */
 	async #rewrite(): Promise<void> {
 		const { raft, applier } = this;
@@ -346,7 +367,8 @@ export class RaftLoop<Result> {
 			const head = applier.currentSnapshot()?.head;
 			if (head === undefined) return;
 
-			// A new leader may have replaced several stored entries with fewer new ones, which are stored next.
+			// Write only the entries that were stored before. The log in memory can be shorter than the stored one if a new
+			// leader has just truncated it, so take the lower of the two last indexes.
 			const lastIndex = Math.min(this.#store.lastIndex, raft.lastIndex);
 			const entries = Array.from({ length: lastIndex - head.index }, (_, at) => {
 				const entry = raft.entryAt(head.index + 1 + at);
@@ -432,7 +454,7 @@ export class RaftLoop<Result> {
 		}
 	}
 
-	/** Receives a snapshot from the leader, one at a time. Never throws. */
+	/** Receives a snapshot from the leader. A second snapshot that arrives in the meantime is rejected. Never throws. */
 	async #receive(incoming: IncomingRequest, request: SnapshotRequest): Promise<void> {
 		const busy = this.#receiving;
 		this.#receiving = true;
@@ -450,8 +472,8 @@ export class RaftLoop<Result> {
 	}
 
 	/**
-	 * Replaces the state and the log with a snapshot. The state machine goes first, because a snapshot that it cannot
-	 * read must not replace the stored one.
+	 * Replaces the state and the log with a snapshot. The state machine restores it before it is written to the disk,
+	 * because a snapshot that cannot be read must not replace the stored one.
 	 */
 	async #install({ incoming, request, head, pieces }: ReceivedSnapshot): Promise<void> {
 		this.#installing = true;
@@ -476,6 +498,7 @@ export class RaftLoop<Result> {
 		}
 	}
 
+	/** Sets the timer for the next step, unless it is already set to fire by `dueMs`. */
 	#schedule(dueMs: number): void {
 		if (!this.#running || (this.#timer !== undefined && this.#timer.dueMs <= dueMs)) return;
 		this.#timer?.timer.cancel();
@@ -489,6 +512,7 @@ export class RaftLoop<Result> {
 		this.#dueMs = dueMs;
 	}
 
+	/** Runs `action`, and stops the loop permanently if it throws. */
 	#guarded(act: () => void): void {
 		try {
 			act();

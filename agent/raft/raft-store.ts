@@ -17,6 +17,7 @@ import { logCorrupt, scanSegmentInParts } from "./segment-scan.ts";
 import { SegmentWriter } from "./segment-writer.ts";
 import { readSnapshot, writeSnapshot } from "./snapshot-file.ts";
 
+/** Maps the core's entry types to the types in a segment file. */
 const storedTypes = {
 	command: "command",
 	"no-op": "leader-began",
@@ -29,8 +30,8 @@ const entryTypes = new Map(Object.entries(storedTypes).map(([type, stored]) => [
 /** The metadata that is stored with a snapshot's state. */
 export interface SnapshotHead extends SnapshotMeta {
 	/**
-	 * How far the state machine's indexes are ahead of the log's. Restoring a snapshot can introduce higher indexes than
-	 * the log has reached.
+	 * The offset that is added to a log index to get the state machine's index. It is needed because a restored snapshot
+	 * can contain higher indexes than the log has reached.
 	 */
 	readonly indexOffset: number;
 }
@@ -46,7 +47,7 @@ export interface StoreOptions {
 	readonly random: Random;
 	/** Converts a directory that has the previous, single-server layout. */
 	readonly upgrade?: () => Promise<void>;
-	/** Called between parts of a long log, so that reading it does not block the event loop. */
+	/** Called periodically while a long log is read, so that reading it does not block the event loop. */
 	readonly giveWay?: () => Promise<void>;
 	/** Called during startup with the number of entries read so far. */
 	readonly onRead?: (count: number) => void;
@@ -79,10 +80,10 @@ export class RaftStore {
 	}
 
 	/**
-	 * Opens the directory and reads its content. A torn write at the end of the last segment is removed, because it was
-	 * never confirmed to a client. A damaged snapshot is replaced by the entries that it covers, if they are still
-	 * stored. For a damaged vote file, see `hardStateWithoutFile`. Any other damage fails with `LOG_CORRUPT`, because
-	 * continuing could lose confirmed writes. Can also fail with `LOG_FORMAT_UNKNOWN`.
+	 * Opens the directory and reads its content. An incomplete write at the end of the last segment (a "torn end") is
+	 * removed, because it was never confirmed to a client. A damaged snapshot is replaced by the entries that it covers,
+	 * if they are still stored. For a damaged vote file, see `replaceLostHardState`. Any other damage fails with
+	 * `LOG_CORRUPT`, because continuing could lose confirmed writes. Can also fail with `LOG_FORMAT_UNKNOWN`.
 	 */
 	static async open(options: StoreOptions): Promise<{
 		readonly store: RaftStore;
@@ -117,7 +118,10 @@ export class RaftStore {
 		return { store, restored: { hardState: coreHardState, snapshot: snapshot?.head, entries }, snapshot };
 	}
 
-	/** Renames damaged snapshots whose entries are still in the log. */
+	/**
+	 * Renames damaged snapshots to `NAME.damaged`. Only called once it is certain that the log still has all of their
+	 * entries.
+	 */
 	async #setAsideSnapshots(damaged: readonly DamagedSnapshot[]): Promise<void> {
 		const { disk, dir, onRepaired } = this.#options;
 		for (const { index } of damaged) {
@@ -162,7 +166,10 @@ export class RaftStore {
 		this.#lastIndex = first.index + entries.length - 1;
 	}
 
-	/** Writes a snapshot of this server's own state, and then removes the entries through `compactIndex`. */
+	/**
+	 * Writes a snapshot of this server's own state, and then removes the entries through the index that `compactIndex`
+	 * returns. That function is called once the snapshot is durable.
+	 */
 	async takeSnapshot(head: SnapshotHead, pieces: Iterable<Uint8Array>, compactIndex: () => number): Promise<void> {
 		// The next entries go to a new segment, so that the current one can be removed when its entries are compacted.
 		this.#writer.finishSegment();
@@ -170,7 +177,10 @@ export class RaftStore {
 		await this.#segmentWork.run(() => this.#writer.removeThrough(compactIndex()));
 	}
 
-	/** Writes a snapshot of everything that is stored. No other operation may run at the same time. */
+	/**
+	 * Writes a snapshot that covers all stored entries, to recover a cluster or to start one from an existing state. No
+	 * other operation may run at the same time.
+	 */
 	async recoverSnapshot(head: SnapshotHead, pieces: Iterable<Uint8Array>): Promise<void> {
 		await this.#writeSnapshot(head, pieces);
 	}
@@ -185,8 +195,8 @@ export class RaftStore {
 	/** Returns the names of the log's files that have been deleted from the directory. */
 	async missingFiles(): Promise<readonly string[]> {
 		let missing: readonly string[] = [];
-		// Wait for removals in progress: their files are already gone, but a slow disk can take a long time to confirm
-		// that.
+		// Wait for segment removals that are in progress. Such a file is already gone from the directory, but stays in the
+		// writer's list until the disk has confirmed the removal, so it would be reported as missing.
 		await this.#segmentWork.run(async () => {
 			const snapshots = this.#snapshotIndex === 0 ? [] : [this.#snapshotIndex];
 			const expected = { segments: this.#writer.segments, snapshots };
@@ -243,16 +253,17 @@ export class RaftStore {
 		this.#lastIndex = index - 1;
 	}
 
-	async #cutSegment(last: number, index: number): Promise<void> {
+	/** Truncates the last segment, which begins with entry `segmentFirstIndex`, just before entry `index`. */
+	async #cutSegment(segmentFirstIndex: number, index: number): Promise<void> {
 		const { disk, dir } = this.#options;
 		await this.#writer.closeSegment();
-		const path = segmentPath(dir, last);
+		const path = segmentPath(dir, segmentFirstIndex);
 		const bytes = (await disk.read(path)) ?? new Uint8Array();
 
-		const segment = { path, firstIndex: last, last: true, throughIndex: index - 1 };
+		const segment = { path, firstIndex: segmentFirstIndex, last: true, throughIndex: index - 1 };
 		const scanned = await scanSegmentInParts(bytes, segment, this.#options.giveWay ?? noPause);
-		if (last + scanned.entries.length !== index)
-			throw logCorrupt(path, scanned.wholeSizeBytes, `entry ${last + scanned.entries.length} cannot be read`);
+		const nextIndex = segmentFirstIndex + scanned.entries.length;
+		if (nextIndex !== index) throw logCorrupt(path, scanned.wholeSizeBytes, `entry ${nextIndex} cannot be read`);
 		await this.#writer.reopenLast(scanned.wholeSizeBytes, scanned.salt);
 	}
 
@@ -261,6 +272,8 @@ export class RaftStore {
 	 */
 	async #dropFrom(index: number): Promise<void> {
 		if ((this.#writer.segments.at(-1) ?? -1) < index) return;
+		// Update the vote file first. Otherwise, after a crash, it would refer to a removed segment, and startup would
+		// fail.
 		await this.#recordNewestSegment(this.#writer.segments.findLast((first) => first < index) ?? 0);
 		while ((this.#writer.segments.at(-1) ?? -1) >= index) await this.#writer.dropLast();
 	}
@@ -278,8 +291,10 @@ export class RaftStore {
 			const path = segmentPath(dir, firstIndex);
 			const last = at === segments.length - 1;
 
-			const expected =
-				at === 0 ? Math.min(firstIndex, snapshotIndex + 1) : (entries.at(-1)?.index ?? firstIndex - 1) + 1;
+			// The first segment may overlap the snapshot. Each later one must begin right after the previous one.
+			const previousIndex = entries.at(-1)?.index ?? firstIndex - 1;
+			const expected = at === 0 ? Math.min(firstIndex, snapshotIndex + 1) : previousIndex + 1;
+			// If a snapshot is damaged, it probably covered the gap, so report that damage instead of the gap.
 			if (firstIndex !== expected && damaged[0] !== undefined) throw damaged[0].error;
 			if (firstIndex !== expected)
 				throw logCorrupt(path, 0, `entries ${expected} to ${firstIndex - 1} are missing before this file`);
@@ -296,19 +311,24 @@ export class RaftStore {
 				await this.#writer.reopenLast(wholeSizeBytes, salt);
 				// After a process crash, entries may be readable but not synced. Sync them before they count as stored.
 				await this.#writer.sync();
-				// Entries after a snapshot go to a new segment, so that the next startup notices if they are missing.
+				// If the snapshot reaches into this segment, write later entries to a new one. `requireNewestSegment` tolerates
+				// the loss of a segment that a snapshot reaches into, so it would not notice if they went missing from this
+				// one.
 				if (snapshotIndex >= firstIndex) this.#writer.finishSegment();
 			}
 		}
 
-		const missing = damaged.find(({ index }) => (entries.at(-1)?.index ?? 0) < index);
-		if (missing !== undefined) throw missing.error;
+		// A damaged snapshot can be ignored only if the log has all the entries that it covered.
+		const irreplaceable = damaged.find(({ index }) => (entries.at(-1)?.index ?? 0) < index);
+		if (irreplaceable !== undefined) throw irreplaceable.error;
 
+		// The entries match the snapshot if they contain its last entry with the same term, or begin right after it.
 		const atSnapshot = entries[snapshotIndex - (entries[0]?.index ?? 0)];
 		const matchesSnapshot =
 			snapshotIndex === 0 || atSnapshot?.term === snapshot?.term || entries[0]?.index === snapshotIndex + 1;
 		if (!matchesSnapshot) {
-			// The entries are older than the snapshot, or were written by a deposed leader (Raft figure 13, step 7).
+			// The entries are older than the snapshot, or were written by a deposed leader, so discard them (Raft figure 13,
+			// step 7).
 			entries.length = 0;
 			await this.#dropFrom(0);
 		}
@@ -321,9 +341,9 @@ export class RaftStore {
 async function noPause(): Promise<void> {}
 
 /**
- * Fails with `LOG_CORRUPT` if the segment with the newest entries was deleted, because the remaining segments would
- * just look like a shorter log. The segment may be missing if a snapshot covers its beginning, because older versions
- * removed such segments without updating the vote file.
+ * Fails with `LOG_CORRUPT` if the segment that the vote file records as the newest was deleted. Without this check, the
+ * remaining segments would look like a valid but shorter log. The segment may be missing if a snapshot covers its first
+ * entry, because older versions removed such segments without updating the vote file.
  */
 function requireNewestSegment(
 	dir: string,
@@ -383,6 +403,7 @@ export function newestConfiguration(
 	return entry?.configuration ?? snapshot?.configuration;
 }
 
+/** Raft's own fields of a snapshot, which are stored as JSON in its first piece. */
 interface HeadPiece {
 	readonly configuration: Configuration;
 	readonly configurationIndex: number;
@@ -390,11 +411,12 @@ interface HeadPiece {
 }
 
 async function readStoredSnapshot({ disk, dir }: StoreOptions, index: number): Promise<StoredSnapshot | undefined> {
-	const found = await readSnapshot(disk, snapshotPath(dir, index));
-	if (found === undefined) return undefined;
-	const [first = new Uint8Array(), ...pieces] = found.pieces;
+	const file = await readSnapshot(disk, snapshotPath(dir, index));
+	if (file === undefined) return undefined;
+
+	const [first = new Uint8Array(), ...pieces] = file.pieces;
 	const head = JSON.parse(new TextDecoder().decode(first)) as HeadPiece;
-	return { head: { ...found.head, ...head }, pieces };
+	return { head: { ...file.head, ...head }, pieces };
 }
 
 /** Writes a snapshot like `writeSnapshot`, with Raft's own fields in front of the state. */

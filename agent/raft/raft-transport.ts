@@ -10,8 +10,8 @@ export interface StateStream {
 export interface RaftTransport {
 	/**
 	 * Sends a call and resolves with its reply. Rejects if the connection fails or the call times out. Calls with entries
-	 * arrive at a server in order; heartbeats must not wait for them. `state` accompanies a snapshot request, whose
-	 * timeout grows with the size of the state.
+	 * must arrive at a server in the order in which they were sent, but heartbeats must not be queued behind them.
+	 * `state` accompanies a snapshot request, whose timeout grows with the size of the state.
 	 */
 	call(call: Call, state?: StateStream): Promise<Response>;
 }

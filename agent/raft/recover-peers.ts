@@ -16,7 +16,8 @@ interface OpenedStore {
  * configuration, and all entries in the log count as committed. The result is stored as a snapshot before the file is
  * removed, so that a crash in between only repeats the recovery.
  *
- * Fails with `PEERS_INVALID`.
+ * Returns `opened` if there is no `peers.json`. Otherwise, closes that store and returns the result of `reopen`. Fails
+ * with `PEERS_INVALID`.
  */
 export async function recoverPeers<Result>(
 	options: StoreOptions & { readonly machine: StateMachine<Result>; readonly self: Peer },
@@ -37,16 +38,21 @@ export async function recoverPeers<Result>(
 			"this server has no log to recover; remove the file, or start the cluster with bootstrap_expect",
 		);
 
+	// Rebuild the state from the snapshot and all later entries.
 	if (snapshot !== undefined) await machine.restore(snapshot.pieces);
 	let indexOffset = snapshot?.head.indexOffset ?? 0;
 	const gathering = new RestoreAssembler();
 	for (const entry of restored.entries) {
 		if (entry.index <= (snapshot?.head.index ?? 0)) continue;
 		if (entry.type === "command") machine.apply(entry.index + indexOffset, entry.data);
+
+		// The log may contain a snapshot restore that is split into several entries. A no-op marks a new leader, which
+		// abandons an unfinished one.
 		if (entry.type === "no-op") gathering.abandon();
 		const whole = entry.type === "restore" ? gathering.add(entry.data) : undefined;
 		if (whole === undefined || whole === "discarded") continue;
 		await machine.restore(whole.pieces, whole.options);
+		// Later writes must get higher indexes than anything in the restored state.
 		indexOffset = Math.max(indexOffset, whole.newestIndex + 1 - entry.index);
 	}
 
@@ -63,7 +69,9 @@ export async function recoverPeers<Result>(
 		indexOffset,
 	};
 	await store.recoverSnapshot(head, machine.snapshot());
-	// The operator has declared this log complete, so the server is not catching up and counts as the most recent leader.
+	// The operator has declared this log complete, so store a state without `isCatchingUp`. The vote for itself makes
+	// this server count as the most recent leader, so that it can be elected even if the only other voter has lost its
+	// data.
 	await store.saveHardState({ term: restored.hardState.term, votedFor: options.self.id });
 
 	await disk.remove(path);

@@ -16,7 +16,10 @@ export interface Recovered {
 	readonly entryCount: number;
 }
 
-/** Restores the newest snapshot, applies the entries after it, and removes a torn end. */
+/**
+ * Reads the single-server log of older versions: restores the newest snapshot, applies the entries after it, and
+ * removes an incomplete write at the end of the last segment. Used when such a log is upgraded to Raft.
+ */
 export async function recover<Result>(options: {
 	readonly disk: Disk;
 	readonly dir: string;
@@ -28,12 +31,14 @@ export async function recover<Result>(options: {
 	const snapshot = await restoreNewest(disk, dir, snapshots, machine);
 	const writer = new SegmentWriter({ ...options, segments });
 	await writer.removeThrough(snapshot.index);
+	// These are the segments that `removeThrough` left: those with entries after the snapshot, and always the last one.
 	const kept = segments.filter((_, at) => (segments[at + 1] ?? Number.POSITIVE_INFINITY) > snapshot.index + 1);
 
 	let { index: lastIndex, term: lastTerm } = snapshot;
 	for (const [at, firstIndex] of kept.entries()) {
 		const path = segmentPath(dir, firstIndex);
 		const last = at === kept.length - 1;
+		// The first segment may overlap the snapshot. Each later one must begin right after the previous one.
 		const expected = at === 0 ? Math.min(firstIndex, lastIndex + 1) : lastIndex + 1;
 		if (firstIndex !== expected)
 			throw logCorrupt(path, 0, `entries ${expected} to ${firstIndex - 1} are missing before this file`);
@@ -45,7 +50,9 @@ export async function recover<Result>(options: {
 		if (newest !== undefined && newest.index > lastIndex) ({ index: lastIndex, term: lastTerm } = newest);
 
 		if (!last) continue;
-		if (wholeSizeBytes === 0 || firstIndex + entries.length <= lastIndex) await writer.dropLast();
+		// New entries can go into the last segment only if it has a header and does not end before the snapshot.
+		const endsBeforeSnapshot = firstIndex + entries.length <= lastIndex;
+		if (wholeSizeBytes === 0 || endsBeforeSnapshot) await writer.dropLast();
 		else await writer.reopenLast(wholeSizeBytes, salt);
 	}
 

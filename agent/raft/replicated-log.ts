@@ -43,6 +43,7 @@ export interface ReplicatedLog<Result> {
 	close(): Promise<void>;
 }
 
+/** A snapshot to restore, such as a backup, as opposed to one that the log took of its own state. */
 export interface ForeignSnapshot {
 	/** Pieces of bounded size, as returned by `StateMachine.snapshot`. */
 	readonly pieces: readonly Uint8Array[];
@@ -61,6 +62,10 @@ export interface Committed<Result> {
 }
 
 export interface LogState {
+	/**
+	 * `leader`, `follower` and `candidate` are Raft's roles. `stopped`: not started yet, or closed. `failed`: stopped
+	 * permanently after an error.
+	 */
 	readonly role: "leader" | "follower" | "candidate" | "stopped" | "failed";
 	/** Whether a leader is known: this server or another. */
 	readonly knownLeader: boolean;
@@ -77,7 +82,7 @@ export interface LogState {
 	readonly appliedIndex: number;
 	/** Index of the newest snapshot, or 0. */
 	readonly snapshotIndex: number;
-	/** Number of proposals whose outcome is still open. */
+	/** Number of proposals that are still waiting for their result. */
 	readonly pendingCount: number;
 }
 
@@ -94,14 +99,14 @@ export interface StateMachine<Result> {
 
 	/**
 	 * Called after `apply`. Returns a promise if the command deferred work that would have blocked the event loop; the
-	 * result of `apply` is valid either way. The next command should wait for this promise. If it does not, it first
-	 * finishes the remaining work itself.
+	 * result of `apply` is valid either way. The log should wait for this promise before it applies the next command.
+	 * Otherwise, that call to `apply` first finishes the remaining work synchronously.
 	 */
 	complete?(): Promise<void> | undefined;
 
 	/**
-	 * Like `complete`, but for snapshots: returns a promise as long as taking a snapshot would block the event loop with
-	 * deferred work.
+	 * Called before `snapshot`. Returns a promise while there is deferred work that `snapshot` would have to finish
+	 * synchronously, and undefined if a snapshot can be taken without blocking the event loop.
 	 */
 	settled?(): Promise<void> | undefined;
 
@@ -112,9 +117,10 @@ export interface StateMachine<Result> {
 	snapshot(): Iterable<Uint8Array>;
 
 	/**
-	 * Replaces the state with that of a snapshot, whose pieces may be split anywhere. Changes nothing if it fails. The
-	 * code `DATA_NEWER` means that a newer version wrote the snapshot, so other servers may be able to read it. `options`
-	 * come from `ForeignSnapshot`; without them, the whole state is replaced.
+	 * Replaces the state with that of a snapshot, whose bytes may be split into pieces at any position. Changes nothing
+	 * if it fails. An error with the code `DATA_NEWER` means that a newer version wrote the snapshot, so other servers
+	 * may be able to read it. `options` come from `ForeignSnapshot` and can preserve parts of the current state; without
+	 * them, the entire state is replaced.
 	 */
 	restore(pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>, options?: Uint8Array): Promise<void>;
 

@@ -3,12 +3,15 @@ import type { ForeignSnapshot } from "./replicated-log.ts";
 
 /**
  * A snapshot that is being restored is split into log entries, so that every server replaces its state at the same
- * entry, and nothing changes if the leader fails halfway. The first byte of each entry gives its kind: 0 begins a
- * snapshot, 1 is a piece, and 2 ends it. The last entry also holds the state's highest index (8 bytes) and any options
+ * entry, and nothing changes if the leader fails halfway. The first byte of each entry gives its kind: a start marker,
+ * a piece of the state, or an end marker. The end marker also holds the state's highest index (8 bytes) and any options
  * for the state machine.
  */
+const entryKinds = { start: 0, piece: 1, end: 2 } as const;
+
+/** Maximum number of bytes of state in one entry. */
 const pieceBytesMax = 512 * 1024;
-/** Size of the last entry without options. */
+/** Size of the end marker without options. */
 const endEntryBytes = 9;
 
 /** A snapshot that has been reassembled from its entries. */
@@ -26,11 +29,11 @@ export function* restoreCommands({
 }: Pick<ForeignSnapshot, "newestIndex" | "options"> & {
 	readonly pieces: Iterable<Uint8Array>;
 }): Generator<Uint8Array> {
-	yield Uint8Array.of(0);
+	yield Uint8Array.of(entryKinds.start);
 
-	// Small pieces share an entry, because each entry must be confirmed by the disk and the other servers.
+	// Pack small pieces into one entry, because each entry must be confirmed by the disk and the other servers.
 	const entry = new Uint8Array(1 + pieceBytesMax);
-	entry[0] = 1;
+	entry[0] = entryKinds.piece;
 	let usedBytes = 1;
 	for (const piece of pieces)
 		for (let at = 0; at < piece.length; ) {
@@ -45,7 +48,7 @@ export function* restoreCommands({
 	if (usedBytes > 1) yield entry.slice(0, usedBytes);
 
 	const end = new Uint8Array(endEntryBytes + options.length);
-	end[0] = 2;
+	end[0] = entryKinds.end;
 	new DataView(end.buffer).setBigUint64(1, BigInt(newestIndex));
 	end.set(options, endEntryBytes);
 	yield end;
@@ -59,8 +62,8 @@ export class RestoreAssembler {
 	#pieces: Uint8Array[] | undefined;
 
 	/**
-	 * True between the first and the last entry of a snapshot. No snapshot of the state may be taken then, because it
-	 * would not include the pieces.
+	 * True between the first and the last entry of a restore. The log must not be compacted then, because a snapshot of
+	 * the current state would not include the collected pieces, and they would be lost.
 	 */
 	get active(): boolean {
 		return this.#pieces !== undefined;
@@ -71,15 +74,15 @@ export class RestoreAssembler {
 	}
 
 	/**
-	 * Adds an entry. For the last entry of a snapshot, returns the whole snapshot, or "discarded" if its pieces were
-	 * discarded earlier.
+	 * Adds an entry. Returns undefined while more entries are expected. For the end marker, returns the complete
+	 * snapshot, or "discarded" if `abandon` has dropped its pieces in the meantime.
 	 */
 	add(command: Uint8Array): AssembledSnapshot | "discarded" | undefined {
 		const [kind] = command;
-		if (kind === 0) this.#pieces = [];
-		else if (kind === 1) this.#pieces?.push(command.subarray(1));
+		if (kind === entryKinds.start) this.#pieces = [];
+		else if (kind === entryKinds.piece) this.#pieces?.push(command.subarray(1));
 		else {
-			assert(kind === 2, "a restore entry is a start marker, a piece or an end marker");
+			assert(kind === entryKinds.end, "a restore entry is a start marker, a piece or an end marker");
 			const pieces = this.#pieces;
 			this.#pieces = undefined;
 			if (pieces === undefined) return "discarded";

@@ -3,7 +3,7 @@ import { assert } from "../../lib/errors.ts";
 import { entrySizeBytesMax } from "./replicated-log.ts";
 
 /**
- * A segment file has a header and then entries. All numbers are big-endian.
+ * A segment file holds part of the log. It has a header and then entries. All numbers are big-endian.
  *
  * | header (28 bytes) | | entry | |
  * |---|---|---|---|
@@ -15,13 +15,15 @@ import { entrySizeBytesMax } from "./replicated-log.ts";
  * | | | 1 | type |
  * | | | n | command |
  *
- * The header is synced before the first entry is written. The salt is random, and the CRC-32 of each entry starts from
- * it, so that a client cannot store a value that looks like an entry.
+ * The header is synced before the first entry is written. The salt is random, and is the initial value for the CRC-32
+ * of each entry. Clients do not know it, so they cannot store a value that would be mistaken for an entry when a
+ * damaged file is searched.
  *
  * A batch is a group of entries that were appended and synced together. A crash can damage only the last batch, and the
- * disk may have kept its end and lost its beginning. An unreadable entry is therefore a torn end if all readable
- * entries after it belong to the same batch, and if it looks unfinished (`torn-end.ts`). If an entry of a later batch
- * follows, the file is damaged, because a batch is only written after the previous one was synced.
+ * disk may have written that batch's end but not its beginning. An unreadable entry is therefore an unfinished write (a
+ * "torn end") if all readable entries after it belong to the same batch, and if its bytes look unfinished
+ * (`torn-end.ts`). If an entry of a later batch follows, the file is damaged, because a batch is only written after the
+ * previous one was synced.
  */
 export const segmentFormatVersion = 1;
 export const segmentHeaderBytes = 28;
@@ -29,8 +31,13 @@ export const entryHeaderBytes = 29;
 
 const magic = new TextEncoder().encode("DISCOLOG");
 
-/** Only Raft writes the last three types. The previous single-server log did not have them. */
+/**
+ * `command` is applied to the state machine. `leader-began` is a new leader's first entry. `barrier` only waits for the
+ * entries before it. `configuration` lists the cluster's servers. `restore` carries part of a snapshot. Only Raft
+ * writes the last three types; the single-server log of older versions did not have them.
+ */
 export type StoredEntryType = "command" | "leader-began" | "barrier" | "configuration" | "restore";
+/** A type is stored as its position in this list. */
 const entryTypes: readonly StoredEntryType[] = ["command", "leader-began", "barrier", "configuration", "restore"];
 
 export interface LogEntry {

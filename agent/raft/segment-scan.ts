@@ -12,8 +12,8 @@ import { laterBatchFollows, mayBeUnfinished } from "./torn-end.ts";
 export interface ScannedSegment {
 	readonly entries: readonly LogEntry[];
 	/**
-	 * The offset at which the complete entries end. Anything after it is a torn end, which the caller removes. 0 means
-	 * that even the header is incomplete.
+	 * The offset at which the complete entries end. Anything after it is a torn end (a write that a crash interrupted),
+	 * which the caller removes. 0 means that even the header is incomplete.
 	 */
 	readonly wholeSizeBytes: number;
 	readonly salt: number;
@@ -22,6 +22,7 @@ export interface ScannedSegment {
 interface Segment {
 	readonly path: string;
 	readonly firstIndex: number;
+	/** Whether this is the log's last segment. */
 	readonly last: boolean;
 	/** Index of the last entry to read. */
 	readonly throughIndex?: number;
@@ -42,7 +43,7 @@ export function scanSegment(bytes: Uint8Array, segment: Segment): ScannedSegment
 	}
 }
 
-/** Like `scanSegment`, but calls `giveWay` periodically so that other tasks can run. */
+/** Like `scanSegment`, but periodically yields to the event loop so that other tasks can run. */
 export async function scanSegmentInParts(
 	bytes: Uint8Array,
 	segment: Segment,
@@ -56,11 +57,12 @@ export async function scanSegmentInParts(
 	}
 }
 
-/** Reads a segment and yields after each part. */
+/** Reads a segment. Yields whenever the caller may pause. */
 function* scan(bytes: Uint8Array, segment: Segment): Generator<undefined, ScannedSegment, undefined> {
 	const { path, firstIndex, last, throughIndex = Number.POSITIVE_INFINITY } = segment;
 	const header = decodeSegmentHeader(bytes);
 	if (header === undefined) {
+		// A crash while the last segment was being created can leave an incomplete header and nothing else.
 		if (last && bytes.length <= segmentHeaderBytes) return { entries: [], wholeSizeBytes: 0, salt: 0 };
 		throw logCorrupt(path, 0, "the header is damaged");
 	}
@@ -72,7 +74,8 @@ function* scan(bytes: Uint8Array, segment: Segment): Generator<undefined, Scanne
 	const entries: LogEntry[] = [];
 	let offset = segmentHeaderBytes;
 
-	// Version 0.1.0 appended a second header to a segment that a crash had left without entries.
+	// Version 0.1.0 appended a second header to a segment that a crash had left without entries. Skip such headers, and
+	// use the salt of the last one.
 	for (
 		let repeated = decodeHeaderAt(bytes, offset);
 		repeated?.firstIndex === firstIndex;

@@ -3,7 +3,10 @@ import { assert } from "../../lib/errors.ts";
 import { segmentPath } from "./log-directory.ts";
 import { encodeBatch, encodeSegmentHeader, type LogEntry } from "./segment-format.ts";
 
-/** The size at which a new segment is started. It limits how much must be read into memory at a time during startup. */
+/**
+ * The size at which a new segment is started. Each segment is read into memory as a whole at startup, so this limits
+ * the memory needed.
+ */
 const segmentSizeBytesMax = 32 * 1024 * 1024;
 
 interface OpenSegment {
@@ -16,8 +19,9 @@ interface OpenSegment {
 }
 
 /**
- * Appends batches of entries to segment files. A batch is durable when `append` resolves. If `append` fails because the
- * disk is full, it can be retried with the same entries. After any other failure, the writer must not be used.
+ * Appends batches of entries to the log, which is split into files called segments. A batch is durable when `append`
+ * resolves. If `append` fails because the disk is full, it can be retried with the same entries. After any other
+ * failure, the writer must not be used.
  */
 export class SegmentWriter {
 	readonly #disk: Disk;
@@ -44,7 +48,10 @@ export class SegmentWriter {
 		this.#segments = [...options.segments];
 	}
 
-	/** Reopens the last segment, so that new entries follow its complete ones. */
+	/**
+	 * Reopens the last segment for appending, and truncates anything after its complete entries, which end at
+	 * `validSizeBytes`.
+	 */
 	async reopenLast(wholeSizeBytes: number, salt: number): Promise<void> {
 		const last = this.#segments.at(-1);
 		assert(last !== undefined, "there is a segment to reopen");
@@ -70,8 +77,8 @@ export class SegmentWriter {
 	}
 
 	/**
-	 * Truncates whatever a failed append wrote, because another segment may follow and only the last segment may have a
-	 * torn end.
+	 * Truncates whatever a failed append wrote. The next batch may go to a new segment, and at startup, an incomplete
+	 * write in any segment but the last counts as corruption.
 	 */
 	async #removeUnfinished(): Promise<void> {
 		const open = this.#open;
@@ -121,6 +128,7 @@ export class SegmentWriter {
 	async removeThrough(index: number): Promise<void> {
 		for (;;) {
 			const [first, next] = this.#segments;
+			// A segment ends just before the next one begins. The last segment is never removed.
 			if (first === undefined || next === undefined || next > index + 1) return;
 			await this.#disk.remove(segmentPath(this.#dir, first));
 			this.#segments = this.#segments.slice(1);
@@ -142,6 +150,7 @@ export class SegmentWriter {
 			throw error;
 		}
 
+		// The segment is already listed if an empty one was reused.
 		if (this.#segments.at(-1) !== firstIndex) this.#segments.push(firstIndex);
 		return { file, salt, wholeSizeBytes: file.sizeBytes, isUnfinished: false };
 	}

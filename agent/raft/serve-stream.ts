@@ -11,9 +11,9 @@ const requestBytesMax = 192 * 1024 * 1024;
 const pendingRequestsMax = 256;
 
 /**
- * Serves the Raft requests on a connection, in order, until the peer closes it. The first byte of the connection has
- * already been read. Never throws: the connection is closed if a request is malformed or the server's log is not
- * running.
+ * Serves the Raft requests on a connection until the peer closes it. Requests are handled concurrently, but the replies
+ * are sent in the order of the requests. The caller has already read the first byte, which identifies the connection as
+ * Raft. Never throws: the connection is closed if a request is malformed or the server's log is not running.
  */
 export async function serveRaftStream(
 	connection: Connection,
@@ -51,7 +51,8 @@ export async function serveRaftStream(
 				}
 			});
 
-			// The bytes of a snapshot come between its request and the next one.
+			// The bytes of a snapshot come between its request and the next one. Wait until the handler has replied, and then
+			// skip any bytes that it did not read.
 			if (state !== undefined || pendingCount >= pendingRequestsMax) await replies.idle();
 			if (state !== undefined) for await (const _ of state);
 		}
@@ -63,6 +64,7 @@ export async function serveRaftStream(
 	await connection.close();
 }
 
+/** Parses a request, which consists of a type byte and a MessagePack struct. */
 function parseRequest(
 	buffer: Uint8Array,
 	offset: number,

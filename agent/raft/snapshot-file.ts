@@ -5,8 +5,8 @@ import { logCorrupt, unknownFormat } from "./segment-scan.ts";
 
 /**
  * A snapshot file starts with a header: `DISCSNAP`, the format version (4 bytes), the index (8), the term (8), and a
- * CRC-32 of these (4). The pieces follow, each preceded by its length (4) and CRC-32 (4). The last piece has length 0,
- * and its CRC-32 covers the CRC-32s of all pieces, so that a missing piece is detected.
+ * CRC-32 of these (4). The state follows in pieces, each preceded by a frame with its length (4) and CRC-32 (4). A
+ * final frame has length 0, and its CRC-32 covers the CRC-32s of all pieces, so that a missing piece is detected.
  */
 const snapshotFormatVersion = 1;
 const headerBytes = 32;
@@ -43,7 +43,8 @@ export async function writeSnapshot(
 		await file.close();
 	} catch (error) {
 		await file.close();
-		// If the disk is full, the log needs this space. If the removal fails, the next startup removes the file.
+		// Remove the partial file immediately, because if the disk is full, the log needs the space. If the removal fails,
+		// the next startup removes the file.
 		await disk.remove(temporary).catch(() => undefined);
 		throw error;
 	}

@@ -3,8 +3,9 @@ import type { Clock } from "../../lib/env/index.ts";
 const afterEntriesDefault = 16_384;
 const afterBytesDefault = 64 * 1024 * 1024;
 /**
- * The pause after a snapshot, as a multiple of the time that the snapshot took. Without a pause, the cost per write
- * would grow with the size of the state.
+ * The pause after a snapshot, as a multiple of the time that the snapshot took. With 9, snapshots take at most a tenth
+ * of the time. Without a pause, a large state would be written almost continuously, and the cost per write would grow
+ * with its size.
  */
 const pauseFactor = 9;
 
@@ -34,6 +35,7 @@ export class SnapshotSchedule {
 		return this.#entries >= afterEntriesDefault && clock.monotonicMs() >= this.#pausedUntilMs;
 	}
 
+	/** Counts an applied entry of this size. */
 	applied(sizeBytes: number): void {
 		this.#entries++;
 		this.#bytes += sizeBytes;

@@ -2,9 +2,13 @@ import { assert, DiscoError } from "../../lib/errors.ts";
 import type { StoredSnapshot } from "./raft-store.ts";
 import type { StateStream } from "./raft-transport.ts";
 
-/** Servers send a snapshot's `indexOffset` (8 bytes) before its state. */
+/**
+ * When the leader sends a snapshot to a follower, the stream starts with the snapshot's `indexOffset` in this many
+ * bytes. The state follows.
+ */
 const headBytes = 8;
 
+/** Returns the stream that sends a stored snapshot to a follower. */
 export function stateStream({ head, pieces }: StoredSnapshot): StateStream {
 	const first = new Uint8Array(headBytes);
 	new DataView(first.buffer).setBigUint64(0, BigInt(head.indexOffset));
@@ -23,6 +27,7 @@ export async function receiveState(
 	let headBytesRead = 0;
 
 	for await (const chunk of chunks) {
+		// The head may be split across chunks. Once it is complete, `headPart` is empty.
 		const headPart = chunk.subarray(0, Math.max(0, headBytes - headBytesRead));
 		head.set(headPart, headBytesRead);
 		headBytesRead += headPart.length;

@@ -4,14 +4,15 @@ import { raftFormat, readLogLayout } from "./log-directory.ts";
 import { newestConfiguration, RaftStore } from "./raft-store.ts";
 
 /**
- * Returns the servers in the configuration of the log in `dir`, for a server that has lost its own ID. Returns an empty
- * list if the directory has no Raft log. The log must not be open elsewhere. Fails like `RaftStore.open`.
+ * Returns the servers in the newest cluster configuration of the log in `dir`. A server that has lost its ID uses the
+ * list to find it again. Returns an empty list if the directory has no Raft log. The log must not be open elsewhere.
+ * Fails like `RaftStore.open`.
  */
 export async function storedServers(options: {
 	readonly disk: Disk;
 	readonly dir: string;
 	readonly random: Random;
-	/** See `StoreOptions`. */
+	/** Called when a damaged file was replaced. The text names the file. */
 	readonly onRepaired: (text: string) => void;
 }): Promise<readonly Server[]> {
 	if ((await readLogLayout(options.disk, options.dir)) !== raftFormat) return [];

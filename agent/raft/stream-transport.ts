@@ -13,7 +13,7 @@ const connectTimeoutMs = 10_000;
 /** Limits the calls that are waiting for a reply on one connection. Above the limit, calls fail immediately. */
 const pendingMax = 512;
 const responseBytesMax = 64 * 1024;
-/** The timeout for sending a snapshot is the normal timeout multiplied by the snapshot's size in these units. */
+/** The timeout for sending a snapshot grows with its size: it gets one normal call timeout per 256 KiB. */
 const snapshotBytesPerTimeout = 256 * 1024;
 
 interface Pending {
@@ -44,6 +44,8 @@ export class StreamTransport implements RaftTransport {
 		this.#clock = options.clock;
 		this.#addressOf = options.addressOf ?? (({ address }) => address);
 
+		// When the network asks for new connections, for example because encryption was enabled, later calls use new lanes.
+		// The existing lanes finish their pending calls first.
 		this.#network.onChanged?.(() => {
 			const old = [...this.#lanes.values()];
 			this.#lanes.clear();
@@ -196,8 +198,8 @@ class Lane {
 	}
 
 	/**
-	 * Treats a pending pre-vote as granted when the peer closes the connection, because that is how peers without
-	 * pre-vote support react to the request.
+	 * Treats a pending pre-vote as granted when the peer closes the connection. Peers without pre-vote support react to
+	 * the request that way, and they must not prevent the real election.
 	 */
 	#grantUnsupportedPreVote(): void {
 		const next = this.#pending[0];

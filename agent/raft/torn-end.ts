@@ -2,11 +2,21 @@ import { crc32 } from "../../lib/checksum/index.ts";
 import { entrySizeBytesMax } from "./replicated-log.ts";
 import { decodeEntry, entryHeaderBytes, readEntryHeader, type StoredEntry } from "./segment-format.ts";
 
-/** The position of the first unreadable entry in a segment. */
+/**
+ * The first unreadable entry in the last segment of the log.
+ *
+ * There are two possible causes, which the functions in this file tell apart. Either a crash interrupted the last write
+ * (a "torn end"); that write was never confirmed to a client, so it can be removed. Or the entry was damaged after it
+ * had been synced; removing it could then lose confirmed writes, so the server must not start.
+ *
+ * An entry's header holds a CRC-32 (at offset 0), the command's length (4), the term (8), the index (16) and the
+ * entry's position in its batch (24), all big-endian. A batch is a group of entries that were synced together.
+ */
 export interface Unreadable {
 	readonly offset: number;
 	/** The index that the entry should have. */
 	readonly index: number;
+	/** The segment's initial value for the CRC-32 of its entries. */
 	readonly salt: number;
 }
 
@@ -16,38 +26,51 @@ export interface Unreadable {
  */
 const sectorBytes = 512;
 /**
- * An upper bound on the index distance between two entries in one segment; a segment does not even have this many
- * bytes.
+ * A segment has fewer bytes than this, so the indexes of two of its entries cannot be further apart. Bytes that claim a
+ * more distant index are not a real entry.
  */
 const distanceMax = 2 ** 32;
-/** The number of bytes to checksum between two pauses. Each attempt counts as at least `attemptBytes`. */
+/**
+ * The search for later entries pauses after it has checksummed about this many bytes, so that it does not block the
+ * event loop.
+ */
 const bytesPerPart = 4 * 1024 * 1024;
+/**
+ * The fixed cost of decoding one candidate entry, expressed in bytes. It is added to the candidate's length, so that
+ * many short candidates also lead to a pause.
+ */
 const attemptBytes = 1024;
 /**
- * The largest entry that is searched for a flipped bit. The search time grows with the square of the size, and the risk
- * of a false match grows with the size.
+ * The size of the largest entry that `hasFlippedBit` examines. It computes one checksum per bit, so its time grows with
+ * the square of the size. More bits also make it more likely that a checksum matches by accident.
  */
 const searchedBytesMax = 1024;
 
 /**
  * Returns true if an entry from a later batch follows the unreadable one. Such an entry was written after the
- * unreadable one was synced, so the file is damaged. Yields periodically, because a stored value can contain many byte
- * sequences that look like the start of a long entry.
+ * unreadable one was synced, so the file is damaged.
+ *
+ * The length of the unreadable entry cannot be trusted, so every later offset is tried as the start of an entry. This
+ * can be slow, because a stored value may contain many byte sequences that look like the header of a long entry. The
+ * generator therefore yields whenever the caller should pause.
  */
 export function* laterBatchFollows(
 	bytes: Uint8Array,
-	{ offset: from, index, salt }: Unreadable,
+	{ offset: startOffset, index, salt }: Unreadable,
 ): Generator<undefined, boolean, undefined> {
-	const end = Math.min(bytes.length - entryHeaderBytes, endOfData(bytes));
+	const lastOffset = Math.min(bytes.length - entryHeaderBytes, endOfData(bytes));
 	const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 	let checkedBytes = 0;
 
-	for (let offset = from; offset <= end; offset++) {
+	for (let offset = startOffset; offset <= lastOffset; offset++) {
 		if (!mayBeEntry(bytes, offset)) continue;
-		const distance = view.getUint32(offset + 16) * 2 ** 32 + view.getUint32(offset + 20) - index;
+
+		const candidateIndex = view.getUint32(offset + 16) * 2 ** 32 + view.getUint32(offset + 20);
+		const distance = candidateIndex - index;
 		if (distance <= 0 || distance > distanceMax) continue;
 
-		checkedBytes += attemptBytes + Math.min(view.getUint32(offset + 4), bytes.length - offset);
+		const candidateLength = Math.min(view.getUint32(offset + 4), bytes.length - offset);
+		checkedBytes += attemptBytes + candidateLength;
 		if (checkedBytes > bytesPerPart) {
 			checkedBytes = 0;
 			yield;
@@ -60,14 +83,20 @@ export function* laterBatchFollows(
 	return false;
 }
 
-/** Returns the offset of the zero padding that `AppendFile.appendSynced` leaves at the end of the file. */
+/**
+ * Returns the offset at which the trailing zeros begin. `AppendFile.appendSynced` pads the file with zeros, and no
+ * entry can start there.
+ */
 function endOfData(bytes: Uint8Array): number {
 	let end = bytes.length;
 	while (end > 0 && bytes[end - 1] === 0) end--;
 	return end;
 }
 
-/** Quickly excludes most offsets: in a real entry, the highest bytes of length, term, index and position are zero. */
+/**
+ * Returns false if no entry can start at this offset, which rules out most offsets without a checksum. The length,
+ * term, index and batch position of a real entry are small enough that the first byte of each is zero.
+ */
 function mayBeEntry(bytes: Uint8Array, offset: number): boolean {
 	return bytes[offset + 4] === 0 && bytes[offset + 8] === 0 && bytes[offset + 16] === 0 && bytes[offset + 24] === 0;
 }
@@ -77,24 +106,29 @@ function firstIndexOfBatch(entry: StoredEntry): number {
 }
 
 /**
- * Returns whether a power failure or a full disk could have left the entry in this state: either the file or its data
- * ends inside the entry, or one of its sectors was never written and is all zeros. Otherwise the entry was once intact
+ * Returns whether a power failure or a full disk could have left the entry in this state: either the file ends inside
+ * the entry, or one of its sectors was never written and is all zeros. If neither applies, the entry was once intact
  * and clients may rely on it, so it must not be discarded as an unfinished write.
  */
 export function mayBeUnfinished(bytes: Uint8Array, { offset, index, salt }: Unreadable): boolean {
 	const headerEnd = offset + entryHeaderBytes;
 	if (headerEnd > bytes.length || hasEmptySector(bytes, offset, headerEnd)) return true;
 
+	// The header was written completely, so it must be correct. If it is not, it was damaged later.
 	const header = readEntryHeader(bytes, offset);
 	if (header.index !== index || header.length > entrySizeBytesMax || hasWrongLength(bytes, offset, salt)) return false;
 
 	const end = headerEnd + header.length;
-	return end > bytes.length || (hasEmptySector(bytes, offset, end) && !hasFlippedBit(bytes, offset, end, salt));
+	const isCutOff = end > bytes.length;
+	if (isCutOff) return true;
+
+	// An all-zero sector indicates an unfinished write, unless a single flipped bit elsewhere explains the bad checksum.
+	return hasEmptySector(bytes, offset, end) && !hasFlippedBit(bytes, offset, end, salt);
 }
 
 /**
- * Returns whether any sector between two offsets is all zeros. Bytes before `from` are ignored, because the write began
- * there.
+ * Returns whether any sector that overlaps the range from `from` to `to` is all zeros. In the first sector, the bytes
+ * before `from` are ignored, because they belong to earlier entries.
  */
 function hasEmptySector(bytes: Uint8Array, from: number, to: number): boolean {
 	for (let begin = from; begin < to; begin = nextSector(begin))
@@ -107,8 +141,9 @@ function nextSector(offset: number): number {
 }
 
 /**
- * Returns whether the entry is intact except for one flipped bit in a sector that was written. In that case its empty
- * sectors are not gaps: many commands end with zeros, which may be all that falls into their last sector.
+ * Returns whether flipping a single bit makes the entry's checksum match. If so, the entry was written completely and
+ * damaged later, and its all-zero sectors are real data. That is common, because many commands end with zeros, and
+ * those may be the only bytes of the entry in its last sector.
  */
 function hasFlippedBit(bytes: Uint8Array, offset: number, end: number, salt: number): boolean {
 	if (end - offset > searchedBytesMax) return false;
@@ -116,6 +151,7 @@ function hasFlippedBit(bytes: Uint8Array, offset: number, end: number, salt: num
 	const copy = bytes.slice(offset, end);
 	for (const [at, byte] of copy.entries()) {
 		const sectorBegin = Math.max(offset, nextSector(offset + at) - sectorBytes);
+		// Do not flip bits in an all-zero sector. A match there could also mean that the sector was never written.
 		if (hasEmptySector(bytes, sectorBegin, sectorBegin + 1)) continue;
 
 		for (let bit = 0; bit < 8; bit++) {
@@ -128,11 +164,13 @@ function hasFlippedBit(bytes: Uint8Array, offset: number, end: number, salt: num
 }
 
 /**
- * Returns whether the entry is intact except for one flipped bit in its length, which makes the file look truncated.
+ * Returns whether the entry is intact except for one flipped bit in its length field. Such damage can make the entry
+ * seem to extend beyond the end of the file, so it would otherwise be mistaken for an unfinished write.
  */
 function hasWrongLength(bytes: Uint8Array, offset: number, salt: number): boolean {
 	const view = new DataView(bytes.buffer, bytes.byteOffset + offset);
 	const stored = view.getUint32(4);
+
 	for (let bit = 0; bit < 32; bit++) {
 		const length = (stored ^ (1 << bit)) >>> 0;
 		const end = offset + entryHeaderBytes + length;

@@ -24,11 +24,11 @@ export interface UpgradeOptions<Result> {
 
 /**
  * Converts the single-server log of older versions (`disco-log 1`), which other servers could not join, into a Raft log
- * with this server as the only voter. The whole content becomes one snapshot. Also finishes an interrupted upgrade.
+ * with this server as the only voter. The entire content becomes one snapshot. Also finishes an interrupted upgrade.
  *
- * A crash leaves either the old log or the new one. The new snapshot is staged under a name that is ignored until the
- * layout file switches to the new layout. From then on only the snapshot counts, and the rest of the old log is
- * removed.
+ * A crash leaves either the old log or the new one. The snapshot is first written under a staging name, which the old
+ * layout ignores. Rewriting the layout file then commits the upgrade. Only after that are the old files removed and the
+ * snapshot renamed.
  *
  * Fails with `LOG_CORRUPT` or `LOG_FORMAT_UNKNOWN`.
  */
@@ -38,8 +38,10 @@ export async function upgradeLocalLog<Result>(options: UpgradeOptions<Result>): 
 	await finish(disk, dir);
 }
 
+/** Writes the staged snapshot and the vote file, and then switches the directory to the Raft layout. */
 async function convert<Result>(options: UpgradeOptions<Result>): Promise<void> {
 	const { disk, dir, self, machine } = options;
+	// Remove any staged snapshot that an interrupted attempt left behind.
 	for (const name of await disk.list(dir))
 		if (parseFileNumber(name, stagedPrefix) !== undefined) await disk.remove(`${dir}/${name}`);
 
@@ -53,6 +55,10 @@ async function convert<Result>(options: UpgradeOptions<Result>): Promise<void> {
 	await writeRaftLayout(disk, dir);
 }
 
+/**
+ * Removes the old segments and snapshots, and gives the staged snapshot its final name. Does nothing if no snapshot is
+ * staged.
+ */
 async function finish(disk: Disk, dir: string): Promise<void> {
 	const names = await disk.list(dir);
 	const index = names.map((name) => parseFileNumber(name, stagedPrefix)).find((number) => number !== undefined);

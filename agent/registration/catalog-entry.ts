@@ -68,7 +68,7 @@ export function completeCheck(check: CheckContent): CheckContent {
 	};
 }
 
-/** Validates a deregistration. Fails like `completeRegistration`. */
+/** Validates a deregistration, and omits empty IDs. Fails with `CATALOG_INVALID`. */
 export function completeDeregistration({ node, serviceId, checkId }: Deregistration): Deregistration {
 	if (node === "") throw invalid("Must provide node");
 	return { node, ...(serviceId ? { serviceId } : {}), ...(checkId ? { checkId } : {}) };

@@ -20,6 +20,7 @@ import { serviceContent } from "./service-content.ts";
 import { aliases, commonFields } from "./service-fields.ts";
 import { validateServiceMeta } from "./service-registration.ts";
 
+/** The fields of a service in the catalog API. Fields with the decoder `anything` are accepted and ignored. */
 const serviceShape = {
 	...commonFields,
 	Service: text,
@@ -67,8 +68,9 @@ export const deregistrationObject = objectOf({
 type ServiceBody = Decoded<typeof serviceShape>;
 
 /**
- * Parses the body of `PUT /v1/catalog/register`. Malformed JSON results in a 400. Missing fields fail with
- * `CATALOG_INVALID`, which results in a 500, because Consul detects them only after its HTTP layer.
+ * Parses the body of `PUT /v1/catalog/register`. Malformed JSON results in HTTP status 400. Missing fields fail with
+ * `CATALOG_INVALID`, which results in status 500 for compatibility: Consul detects them only after its HTTP layer, and
+ * so reports them as internal errors.
  */
 export function parseRegistration(
 	body: JsonBody,
@@ -92,15 +94,15 @@ export function parseRegistration(
 		checks: [...(fields.Checks ?? []), ...(fields.Check === undefined ? [] : [fields.Check])],
 	});
 
-	// Metadata is validated only for HTTP requests, because other agents have already validated that of their own
-	// services.
+	// Validate the metadata here and not in `completeRegistration`, which also handles requests from other agents. Those
+	// agents have already validated the metadata of their services.
 	if (fields.Service?.Meta !== undefined) validateServiceMeta(fields.Service.Meta, invalid);
 	return { datacenter: fields.Datacenter ?? "", registration };
 }
 
 /**
- * Builds a service record from the fields, none of which is required here. `failure` creates the error to throw from a
- * message.
+ * Builds a service record from the fields, all of which are optional here. Invalid fields throw the error that
+ * `createError` returns.
  */
 export function catalogService(fields: ServiceBody, failure: (message: string) => DiscoError): ServiceContent {
 	return serviceContent(fields.Service ?? "", fields, weightsOrDefault, failure);
@@ -109,8 +111,8 @@ export function catalogService(fields: ServiceBody, failure: (message: string) =
 const weightMax = 65_535;
 
 /**
- * Returns the weights, or 1 and 1 if they are absent or invalid. This matches Consul's recorded behaviour; the agent's
- * own endpoints reject invalid weights.
+ * Returns the weights, or the default of 1 for both if they are absent or invalid. Consul's catalog API also replaces
+ * invalid weights silently, whereas the agent API rejects them.
  */
 function weightsOrDefault(weights: ServiceBody["Weights"]): ServiceContent["weights"] {
 	const { Passing: passing = 0, Warning: warning = 0 } = weights ?? {};

@@ -18,6 +18,7 @@ import {
 } from "../../lib/json/index.ts";
 
 type OptionName = keyof CheckOptions;
+/** The names of the check options that have this type, such as "duration". */
 type NameOfType<Type> = {
 	[Name in OptionName]: (typeof checkOptions)[Name]["type"] extends Type ? Name : never;
 }[OptionName];
@@ -30,6 +31,7 @@ export type CheckFields = Omit<CheckOptions, NameOfType<"duration">> & {
 /** Decodes HTTP headers: a list of values for each name. */
 export const headerField = mapOf(listOf(text));
 
+/** The decoder for each option type in `checkOptions`. */
 const decoders = {
 	text,
 	boolean,
@@ -53,6 +55,7 @@ const fields: Readonly<Record<string, Decoder<unknown>>> = {
 	Partition: anything,
 };
 
+/** Maps the configuration-file keys that the API also accepts, such as `service_id`, to their option names. */
 const aliases: Readonly<Record<string, string>> = Object.fromEntries(
 	options.flatMap(([name, { key, isKeyInApi }]) => (key !== undefined && isKeyInApi ? [[key, name]] : [])),
 );
@@ -65,16 +68,17 @@ const durations: ReadonlySet<string> = new Set(
 );
 
 /**
- * Returns whether all fields are absent or have Go's zero value, such as a TTL of 0s. Such a `Check` counts as no
- * check.
+ * Returns whether all fields are absent or have Go's zero value, such as a TTL of 0s. A service with such a `Check` is
+ * registered without a check.
  */
 export function isEmptyCheck(check: CheckFields): boolean {
 	return Object.values(check).every((value) => !value);
 }
 
 /**
- * Decodes a service's `Check` field. A check that is empty only because of an empty duration, such as `{"TTL": ""}`
- * from an unset variable, is rejected as in Consul. Otherwise the service would be healthy without the intended check.
+ * Decodes a service's `Check` field. An empty check is normally ignored. But if it contains an empty duration, such as
+ * `{"TTL": ""}` from an unset variable, it is rejected as in Consul. Otherwise the service would be healthy without the
+ * intended check.
  */
 export const singleCheckFields: Decoder<CheckFields> = withSchema(schemaOf(checkFields), (value, field) => {
 	const check = checkFields(value, field);

@@ -1,15 +1,18 @@
 import type { CheckOptions } from "../../lib/api/check-options.ts";
 
 export interface CheckKind {
-	/** The options that select this kind. */
+	/** The options that select this kind: a check is of this kind if any of them is set. */
 	readonly selectedBy: readonly (keyof CheckOptions)[];
-	/** Whether the option's value is the thing to probe, for example `HOST:PORT`. Probes receive it as `target`. */
+	/**
+	 * Whether the value of the selecting option is the thing to probe, for example `HOST:PORT`. Probes receive it as
+	 * `target`.
+	 */
 	readonly isTarget?: true;
 	/** The option that switches TLS on or off, and its default. */
 	readonly tls?: readonly ["GRPCUseTLS" | "H2PingUseTLS" | "TCPUseTLS", boolean];
 	/**
-	 * Whether the check needs an interval. As in Consul, script checks need one only when registered with an agent, not
-	 * in the catalog.
+	 * Whether the check needs an interval. Script checks do not set this, because as in Consul, they need an interval
+	 * only when they are registered with an agent, and not when they are registered in the catalog.
 	 */
 	readonly needsInterval?: true;
 }
@@ -34,7 +37,7 @@ export type CheckKindName = keyof typeof checkKinds;
 
 const kinds = Object.entries(checkKinds) as readonly [CheckKindName, CheckKind][];
 
-/** Returns the kinds that the options select. Only the first one counts. */
+/** Returns all kinds that the options select, in order of precedence. The first one is the check's kind. */
 export function selectCheckKinds(
 	options: Readonly<Partial<Record<keyof CheckOptions, unknown>>>,
 ): readonly CheckKindName[] {
@@ -53,10 +56,11 @@ function isSet(value: unknown): boolean {
  */
 export function inferCheckType(definition: Readonly<Record<string, unknown>>): string {
 	const { Interval: interval, ScriptArgs: args } = definition;
-	const [type = ""] =
-		kinds.find(([kind, { selectedBy, needsInterval }]) => {
-			if (!selectedBy.some((name) => definition[name] !== undefined)) return false;
-			return (needsInterval !== true || interval !== undefined) && (kind !== "docker" || args !== undefined);
-		}) ?? [];
-	return type;
+	const match = kinds.find(([kind, { selectedBy, needsInterval }]) => {
+		const isSelected = selectedBy.some((name) => definition[name] !== undefined);
+		const isIntervalMissing = needsInterval === true && interval === undefined;
+		const isCommandMissing = kind === "docker" && args === undefined;
+		return isSelected && !isIntervalMissing && !isCommandMissing;
+	});
+	return match?.[0] ?? "";
 }

@@ -17,7 +17,7 @@ export interface CheckPlan extends ProbePlan {
 	 * node.
 	 */
 	readonly alias?: { readonly node: string; readonly serviceId: string };
-	/** 0 means never. */
+	/** How long the check may stay critical before its service is deregistered. 0 means that it never is. */
 	readonly deregisterCriticalServiceAfterMs: number;
 }
 
@@ -41,11 +41,14 @@ interface CheckContext {
 	/** Empty for a node check. */
 	readonly serviceId: string;
 	/**
-	 * How to show durations that were not set: empty for checks in a service registration, and `0s` for checks registered
-	 * on their own.
+	 * How the API shows durations that were not set: as an empty string for checks in a service registration or a file,
+	 * and as `0s` for checks that were registered on their own through the API.
 	 */
 	readonly zeroDuration: "" | "0s";
-	/** Whether to accept `script`, a command line that is run by a shell. Consul does not support it. */
+	/**
+	 * Whether to accept `script`, a command line that is run by a shell. Consul does not support it. This flag also
+	 * enables the lenient rules of `validateFieldCombination`.
+	 */
 	readonly allowScriptText: boolean;
 }
 
@@ -66,13 +69,14 @@ export function buildCheckPlan(check: CheckFields, context: CheckContext): Check
 	const outputMaxSize = check.OutputMaxSize ?? 0;
 
 	return {
-		// The local agent copies the name and tags of the service into the check.
+		// The service's name and tags are left empty here. The local agent fills them in when it registers the check.
 		content: {
 			...emptyCheck,
 			checkId: context.checkId,
 			name: context.name,
 			status: initialStatus(check),
-			// Notes often contain the check's URL, and anyone who can read the catalog can see them.
+			// Notes often contain the check's URL, and anyone who can read the catalog can see them, so credentials in URLs
+			// are hidden.
 			notes: hideUrlSecrets(check.Notes ?? ""),
 			serviceId: context.serviceId,
 			type: kind,
@@ -83,10 +87,7 @@ export function buildCheckPlan(check: CheckFields, context: CheckContext): Check
 		intervalMs,
 		timeoutMs: timeoutMs > 0 ? timeoutMs : fallbackTimeoutMs,
 		ttlMs: check.TTL ?? 0,
-		...(kind === "http" ? { http: httpProbe(check) } : {}),
-		...connectionSettings(check, kind),
-		...(kind === "docker" ? { docker: { containerId: check.DockerContainerID ?? "" } } : {}),
-		...(kind === "alias" ? { alias: { node: check.AliasNode ?? "", serviceId: check.AliasService ?? "" } } : {}),
+		...kindSettings(check, kind),
 		...(args === undefined ? {} : { args }),
 		successBeforePassing: check.SuccessBeforePassing ?? 0,
 		failuresBeforeWarning: check.FailuresBeforeWarning ?? check.FailuresBeforeCritical ?? 0,
@@ -97,6 +98,7 @@ export function buildCheckPlan(check: CheckFields, context: CheckContext): Check
 	};
 }
 
+/** Returns the command that the check runs, from `Args`, `ScriptArgs` or `Script`, or undefined if it has none. */
 function scriptArguments(check: CheckFields, allowScriptText: boolean): readonly string[] | undefined {
 	const args = check.Args?.length ? check.Args : check.ScriptArgs;
 	if (args !== undefined && args.length > 0) return args;
@@ -137,6 +139,17 @@ function validateFieldCombination(check: CheckFields, kinds: readonly CheckKindN
 	}
 }
 
+/** Returns the fields of the plan that depend on the check's kind. */
+function kindSettings(
+	check: CheckFields,
+	kind: CheckKindName,
+): Pick<CheckPlan, "http" | "docker" | "alias" | "target" | "tls"> {
+	if (kind === "http") return { http: httpProbe(check) };
+	if (kind === "docker") return { docker: { containerId: check.DockerContainerID ?? "" } };
+	if (kind === "alias") return { alias: { node: check.AliasNode ?? "", serviceId: check.AliasService ?? "" } };
+	return connectionSettings(check, kind);
+}
+
 function httpProbe(check: CheckFields): NonNullable<CheckPlan["http"]> {
 	return {
 		url: check.HTTP ?? "",
@@ -153,6 +166,7 @@ function httpProbe(check: CheckFields): NonNullable<CheckPlan["http"]> {
 function connectionSettings(check: CheckFields, kind: CheckKindName): Pick<CheckPlan, "target" | "tls"> {
 	const { selectedBy, isTarget, tls }: CheckKind = checkKinds[kind];
 	const [option] = selectedBy;
+	// `tls` holds the name of the option that enables TLS, and that option's default.
 	const usesTls = tls !== undefined && (check[tls[0]] ?? tls[1]);
 
 	return {

@@ -10,5 +10,6 @@ export function enforceChecksLimit(registration: Json): void {
 	for (const [name, value] of isObject(registration) ? registration : [])
 		if (Array.isArray(value) && foldedName(name) === "checks") count += value.length;
 	if (count <= checksMax) return;
+
 	throw new DiscoError("CHECK_INVALID", `too many checks in one registration (${count}); send at most ${checksMax}`);
 }

@@ -9,8 +9,8 @@ type LocalityFields = Decoded<typeof shape>;
 export const localityField: Decoder<LocalityFields> = objectOf(shape);
 
 /**
- * Returns the `locality` field for a record, or an empty object if no locality was specified. `failure` creates the
- * error to throw from a message.
+ * Returns the `locality` field for a record, or an empty object if no locality was specified. An invalid locality
+ * throws the error that `createError` returns.
  */
 export function parseLocality(
 	{ Region: region = "", Zone: zone = "" }: LocalityFields = {},

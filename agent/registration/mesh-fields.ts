@@ -12,15 +12,15 @@ import {
 } from "../../lib/json/index.ts";
 import type { MeshFields } from "../state/index.ts";
 
-/** Decodes an object with any content into plain data. */
+/** Decodes an object with any content into plain data. The first call only verifies that the value is an object. */
 const freeForm: Decoder<unknown> = withSchema({ type: "object" }, (value, field) => {
 	objectOf({}, { ignoreUnknown: true })(value, field);
 	return plainData(value);
 });
 
 /**
- * Newer clients send additional fields. They are accepted but not stored, because service mesh fields have no effect in
- * disco.
+ * Unknown fields, which newer clients send, are accepted but not stored. This is safe because disco has no service
+ * mesh: it only stores these fields and returns them.
  */
 const ignoreUnknown = true;
 
@@ -103,8 +103,8 @@ const proxy = objectOf(
 );
 
 /**
- * Decodes a service's `Proxy`. Types are checked, because one wrong type would break every Go client that reads the
- * service. Zero values are omitted, as they are in responses.
+ * Decodes a service's `Proxy`. The fields' types are validated, because one value of the wrong type would break every
+ * Go client that reads the service. Zero values are omitted, as they are in Consul's responses.
  */
 export const proxyField: Decoder<MeshFields> = withSchema({ type: "object" }, (value, field) =>
 	withoutZeros(proxy(value, field)),

@@ -11,7 +11,7 @@ export type Source = "api" | "file";
 export interface RegistrationRules {
 	readonly source: Source;
 	/**
-	 * Whether to accept three forms that Consul rejects: a `{"service": ...}` envelope (as in the published example), a
+	 * Whether to accept three forms that Consul rejects: a `{"service": ...}` envelope (as in a configuration file), a
 	 * single check instead of a list, and `script`.
 	 */
 	readonly lenient: boolean;
@@ -25,8 +25,8 @@ export function runsCommand({ kind, args }: Pick<CheckPlan, "kind" | "args">): b
 }
 
 /**
- * Fails with `SCRIPT_CHECKS_OFF` for a check that runs a command, unless the rules allow it. Any client that may
- * register such checks can run commands on this machine.
+ * Fails with `SCRIPT_CHECKS_OFF` for a check that runs a command, unless the rules allow it. The restriction exists
+ * because any client that may register such checks can run arbitrary commands on this machine.
  */
 export function assertScriptsAllowed(plan: CheckPlan, { source, scriptChecks }: RegistrationRules): void {
 	if (!scriptChecks && runsCommand(plan)) throw new DiscoError("SCRIPT_CHECKS_OFF", scriptsOffText[source]);

@@ -21,7 +21,8 @@ export function parseServiceRegistration(body: JsonBody, rules: RegistrationRule
 
 /**
  * Parses the body of `PUT /v1/agent/services/register`: a list of registrations as in `parseServiceRegistration`, each
- * with a different ID. Fails with `JSON_INVALID`, or with `SERVICE_INVALID` and the position of the invalid element.
+ * with a different ID. Yields between registrations, so that the caller can pause during a long list. Fails with
+ * `JSON_INVALID`, or with `SERVICE_INVALID` and the position of the invalid element.
  */
 export function* parseServiceRegistrations(
 	body: JsonBody,
@@ -55,10 +56,15 @@ const registrationsMax = 1_000;
 function decodeRegistration(given: Json, rules: RegistrationRules): ServiceRegistration {
 	const value = rules.lenient ? withoutEnvelope(given) : given;
 	enforceChecksLimit(value);
-	return buildServiceRegistration((rules.lenient ? lenientServiceFields : serviceFields)(value, ""), rules);
+
+	const decodeFields = rules.lenient ? lenientServiceFields : serviceFields;
+	return buildServiceRegistration(decodeFields(value, ""), rules);
 }
 
-/** Unwraps a registration from a `{"service": ...}` envelope, the form that the published example uses. */
+/**
+ * Unwraps a registration from a `{"service": ...}` envelope, the form that configuration files use. Returns any other
+ * value unchanged.
+ */
 function withoutEnvelope(value: Json): Json {
 	if (!isObject(value) || value.size !== 1) return value;
 	const [[name, inner] = ["", null]] = value;

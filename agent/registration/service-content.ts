@@ -9,8 +9,8 @@ import { parseServicePorts } from "./service-ports.ts";
 type CommonFields = Decoded<typeof commonFields>;
 
 /**
- * Builds a service record from the fields. Missing fields get their defaults, and the ID may be empty. `failure`
- * creates the error to throw from a message.
+ * Builds the record of the service named `service` from the fields. Missing fields get their defaults, and the ID may
+ * be empty. Invalid fields throw the error that `createError` returns.
  */
 export function serviceContent(
 	service: string,

@@ -42,6 +42,7 @@ export const commonFields = {
 	Locality: localityField,
 	Proxy: proxyField,
 	Connect: connectField(sidecar),
+	// Newer versions of Consul have this field. Any content is accepted.
 	AI: plainData as Decoder<unknown>,
 	Namespace: anything,
 	Partition: anything,

@@ -10,7 +10,7 @@ export const portsField: Decoder<readonly PortFields[]> = listOf(objectOf(shape)
 
 /**
  * Returns a service's ports. If there are named ports, the default one is also the service's `port`, for clients that
- * support only one. `failure` creates the error to throw from a message.
+ * support only one port. Invalid ports throw the error that `createError` returns.
  */
 export function parseServicePorts(
 	{ Port: port = 0, Ports: given = [] }: { readonly Port?: number; readonly Ports?: readonly PortFields[] },

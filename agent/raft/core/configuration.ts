@@ -3,7 +3,10 @@ import type { Configuration, Server } from "./types.ts";
 
 export const noServers: Configuration = Object.freeze({ servers: Object.freeze([]) });
 
-/** A change to a single server. A quorum before the change and a quorum after it always share a voter (thesis §4.1). */
+/**
+ * A change to the cluster's list of servers. Each change affects a single server, so that a quorum before the change
+ * and a quorum after it always share a voter (Raft thesis §4.1).
+ */
 export type ConfigurationChange =
 	| { readonly kind: "add-voter"; readonly id: string; readonly address: string }
 	/** A server that is already a voter remains a voter. */
@@ -33,6 +36,7 @@ export function applyConfigurationChange(configuration: Configuration, change: C
 function changedServers(servers: readonly Server[], change: ConfigurationChange): Server[] {
 	const others = servers.filter(({ id }) => id !== change.id);
 	const existing = servers.find(({ id }) => id === change.id);
+
 	switch (change.kind) {
 		case "add-voter":
 			return upsertServer(servers, { id: change.id, address: change.address, voter: true });

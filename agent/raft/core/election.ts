@@ -22,7 +22,7 @@ import type { Position, PreVoteRequest, Response, VoteRequest } from "./types.ts
 export function handleElectionTimeout(state: RaftState): void {
 	if (canCampaign(state)) startPreVote(state);
 	else {
-		// This may also be a new server that has no configuration yet. It waits until a leader adds it.
+		// This server is not a voter, or is new and has no configuration yet. It waits until a leader makes it a voter.
 		state.leader = undefined;
 		startElectionTimer(state, state.options.timings.heartbeatTimeoutMs);
 	}
@@ -32,27 +32,27 @@ export function handleElectionTimeout(state: RaftState): void {
  * Returns true if this server is a voter, or was one before changes that may not be committed yet. For example, in a
  * cluster of two voters the leader may demote itself and lose contact before the other voter has stored that change.
  * The other voter cannot win, because its log is shorter, so this server must lead until the change is committed
- * (thesis §4.2.2).
+ * (§4.2.2 of Ongaro's Raft thesis).
  */
 function canCampaign({ configurations, options }: RaftState): boolean {
 	return configurations.some(({ configuration }) => isVoter(configuration, options.self.id));
 }
 
 /**
- * Asks the other voters whether they would vote for this server (thesis §9.6). Without this, a server returning from a
- * partition would disrupt the cluster with its higher term.
+ * Asks the other voters whether they would vote for this server, without increasing the term (thesis §9.6). Without
+ * this step, a server returning from a partition would disrupt the cluster with its higher term.
  */
 function startPreVote(state: RaftState): void {
 	const { self, timings } = state.options;
 	if (state.role !== "pre-candidate") leaveRole(state);
 	state.role = "pre-candidate";
 	state.leader = undefined;
-	// Retry soon, because a pre-vote does not affect the cluster, and other servers may have lost their leader in the
-	// meantime.
+	// Use a short timeout for the next attempt. A pre-vote does not disturb the cluster, and servers that reject it
+	// because they still have a leader may lose that leader soon.
 	startElectionTimer(state, timings.electionTimeoutMs / 4);
 
 	countVote(state, self.id, state.isCatchingUp);
-	// A sole voter already has a quorum.
+	// If this server is the only voter, its own vote was a quorum, and the real election has already started.
 	if (state.role !== "pre-candidate") return;
 
 	const request: PreVoteRequest = { kind: "pre-vote", term: state.term + 1, from: self, last: state.entries.last };
@@ -61,8 +61,9 @@ function startPreVote(state: RaftState): void {
 }
 
 /**
- * Starts an election (Raft §5.2). The server's own vote counts, and the requests are sent, only once that vote is
- * durable (`hardStateStored`).
+ * Starts an election (Raft §5.2). The server votes for itself, but that vote counts, and the requests are sent, only
+ * once it is durable (see `hardStateStored`). `leadershipTransfer` is true if the current leader requested the
+ * election.
  */
 export function startElection(state: RaftState, leadershipTransfer: boolean): void {
 	const { self, timings } = state.options;
@@ -99,44 +100,57 @@ export function handleVoteReply(state: RaftState, { call }: CallContext, voteRep
 }
 
 /**
- * Counts a vote or pre-vote. Only votes from voters count, and that also applies to this server's own vote (thesis
- * §4.2.2).
+ * Counts a vote or pre-vote, and moves on to the election or to leadership once there are enough. `id` is the server
+ * that granted it. `targetId` is the server that the request was sent to; it differs if another server now runs at that
+ * address. Only votes from voters count, and that also applies to this server's own vote (thesis §4.2.2).
  */
 function countVote(state: RaftState, id: string, isCatchingUp: boolean, askedId = id): void {
 	const configuration = activeConfiguration(state);
-	if (isVoter(configuration, id)) (isCatchingUp ? state.votesCatchingUp : state.votes).add(id);
-	else if (isVoter(configuration, askedId)) state.votesInPlace.add(askedId);
-	else return;
+	if (isVoter(configuration, id)) {
+		const votes = isCatchingUp ? state.votesCatchingUp : state.votes;
+		votes.add(id);
+	} else if (isVoter(configuration, askedId)) {
+		state.votesInPlace.add(askedId);
+	} else {
+		return;
+	}
 
-	if (!isMajority(state.votes.size, voterCount(state)) && !isUnanimous(state)) return;
-	if (state.role === "pre-candidate") startElection(state, false);
+	const hasWon = isMajority(state.votes.size, voterCount(state)) || isUnanimous(state);
+	if (!hasWon) return;
+
+	const isLeadershipTransfer = false;
+	if (state.role === "pre-candidate") startElection(state, isLeadershipTransfer);
 	else becomeLeader(state);
 }
 
 /**
  * Returns true if every voter has granted its vote, counting servers that may have lost their data. Such a server
- * either replies from a voter's address with a different ID, or has kept its ID and is catching up. It may lack entries
- * that the voter once confirmed, so its vote counts only if all other voters agree. That rules out newer entries on a
- * server that is merely offline.
+ * either replies from a voter's address with a different ID, or has kept its ID and is catching up. It may be missing
+ * entries that it once confirmed, so its vote counts only if all other voters agree. Otherwise, a candidate could win
+ * while the only server that still has those entries is offline.
  */
 function isUnanimous(state: RaftState): boolean {
 	const { votes, votesInPlace, votesCatchingUp } = state;
 	const count = voterCount(state);
 
-	// With two voters, the other one may have become the leader, removed this server and continued with new servers.
+	// With two voters, the other one may have become the leader, removed this server and continued with new servers
+	// before it lost its data. This server would then lead a second cluster, so it must be able to rule that out.
 	if (count <= 2 && (votesInPlace.size > 0 || !hasNoSuccessor(state))) return false;
-	// The part of the log received so far may end with an outdated configuration.
+
+	// A server that is catching up may have received only an outdated configuration so far, so it needs the vote of at
+	// least one server that still has its data.
 	if (state.isCatchingUp && votes.size === 0) return false;
-	// A voter that has moved to another voter's address can be in two of the sets.
+
+	// Count distinct IDs, because a voter that has moved to another voter's address can be in two of the sets.
 	return new Set([...votes, ...votesInPlace, ...votesCatchingUp]).size === count;
 }
 
 /**
- * In a cluster of two voters, returns true if the other one cannot have been the leader after this server, because it
- * would have needed this server's vote.
+ * For a cluster of two voters, returns true if the other voter cannot have become the leader after this server. It
+ * would have needed this server's vote, but this server still has its data and last voted for itself.
  */
 function hasNoSuccessor({ votes, votedFor, term, options: { self } }: RaftState): boolean {
-	// A new cluster has term 1 until its first election.
+	// A new cluster stays in term 1 until its first election, so in that term there has never been a leader.
 	return votes.has(self.id) && (votedFor === self.id || term === 1);
 }
 
@@ -152,7 +166,8 @@ export function handleVoteRequest(state: RaftState, request: VoteRequest, token:
 }
 
 function tryGrantVote(state: RaftState, { from, term, last, leadershipTransfer }: VoteRequest): boolean {
-	if (!mayRequestVote(state, from.id, last) || (hasLiveLeader(state, from.id) && !leadershipTransfer)) return false;
+	if (!mayRequestVote(state, from.id, last)) return false;
+	if (hasLiveLeader(state, from.id) && !leadershipTransfer) return false;
 	if (term < state.term) return false;
 	if (term > state.term) becomeFollower(state, term);
 	if (!mayLead(state, from.id, last)) return false;
@@ -184,24 +199,26 @@ export function handlePreVoteRequest(state: RaftState, request: PreVoteRequest, 
 }
 
 /**
- * Returns false if the candidate was removed from the cluster, so that it cannot disrupt the others (thesis §4.2.3). A
- * server without a configuration cannot know this, so it considers any candidate. A candidate whose log is ahead of
- * ours is considered too: the entries that we lack may have added it, and it may need our vote for a quorum (§4.1).
- * Consul rejects the candidate in this case, which can leave the cluster permanently without a leader.
+ * Returns false if the candidate is not in this server's configuration, so that a removed server cannot disrupt the
+ * others (thesis §4.2.3). There are two exceptions. A server without a configuration cannot know the members, so it
+ * considers any candidate. A candidate whose log is ahead of ours is considered too, because the entries that we are
+ * missing may have added it, and it may need our vote for a quorum (§4.1). Consul rejects the candidate in the second
+ * case, which can leave the cluster permanently without a leader.
  */
 function mayRequestVote(state: RaftState, id: string, last: Position): boolean {
 	const configuration = activeConfiguration(state);
 	return configuration.servers.length === 0 || findServer(configuration, id) !== undefined || isAhead(state, last);
 }
 
+/** Like `mayRequestVote`, with the same exceptions, but the candidate must be a voter and not just a member. */
 function mayLead(state: RaftState, id: string, last: Position): boolean {
 	const configuration = activeConfiguration(state);
 	return configuration.servers.length === 0 || isVoter(configuration, id) || isAhead(state, last);
 }
 
 /**
- * Returns true if a log that ends at this position is ahead of ours. Always false on a sole voter, because such a log
- * could only come from another cluster.
+ * Returns true if a log that ends at this position is ahead of ours. Always false if this server is the only voter: no
+ * other server of this cluster can then have newer entries, so the log must belong to another cluster.
  */
 function isAhead(state: RaftState, { index, term }: Position): boolean {
 	const { last } = state.entries;

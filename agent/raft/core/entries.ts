@@ -4,13 +4,15 @@ import type { Entry, Position } from "./types.ts";
 /**
  * The part of the log that is in memory: all entries that have not been compacted, whether or not they are durable.
  *
- * The disk has the same entries through `durableIndex`. The entries from `#untakenIndex` onward have not been handed to
- * the disk yet.
+ * The disk has the same entries through `durableIndex`. The caller gets new entries from `takeUnstored`, writes them,
+ * and then calls `markStored`.
  */
 export class Entries {
 	#entries: Entry[];
+	/** The position just before the first entry in memory. */
 	#compacted: { index: number; term: number | undefined };
 	#durableIndex: number;
+	/** Index of the first entry that `takeUnstored` has not returned yet. */
 	#untakenIndex: number;
 	#sizeBytes = 0;
 
@@ -96,7 +98,7 @@ export class Entries {
 		this.#untakenIndex = Math.min(this.#untakenIndex, index);
 	}
 
-	/** Returns the entries that must be stored next, and marks them as taken. */
+	/** Returns the entries that must be written next. Each entry is returned only once. */
 	takeUnstored(): Entry[] {
 		const taken = this.#entries.slice(this.#untakenIndex - this.#compacted.index - 1);
 		this.#untakenIndex = this.lastIndex + 1;
@@ -108,7 +110,8 @@ export class Entries {
 	}
 
 	/**
-	 * Called when the taken entries through `index` are on disk. Entries that were removed in the meantime do not count.
+	 * Called when the entries from `takeUnstored` are on disk through `index`. Entries that were truncated during the
+	 * write do not count as durable, because other entries may have taken their indexes.
 	 */
 	stored(index: number): void {
 		this.#durableIndex = Math.max(this.#durableIndex, Math.min(index, this.#untakenIndex - 1));

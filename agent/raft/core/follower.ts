@@ -14,21 +14,33 @@ import {
 } from "./state.ts";
 import type { AppendRequest, Peer, SnapshotMeta, SnapshotRequest } from "./types.ts";
 
-/** Handles AppendEntries (Raft figure 2). */
+/** Handles AppendEntries (Raft figure 2). `token` identifies the request, and is passed back with the reply. */
 export function handleAppendRequest(state: RaftState, request: AppendRequest, token: unknown): void {
-	if (!acceptLeader(state, request.term, request.from)) reply(state, token, response(state, false));
-	// A heartbeat does not depend on the log, so it gets a reply even while the disk is busy.
-	else if (isHeartbeat(request)) reply(state, token, response(state, true));
-	else if (!previousEntryMatches(state, request)) reply(state, token, response(state, false, true));
-	else {
-		const lastNewIndex = request.previous.index + request.entries.length;
-		storeEntries(state, request);
-		checkCaughtUp(state, request);
-
-		const { rules } = state.options;
-		commitThrough(state, rules.followerCommitIndex(request.commitIndex, lastNewIndex, state.entries.lastIndex));
-		reply(state, token, response(state, true), lastNewIndex);
+	if (!acceptLeader(state, request.term, request.from)) {
+		reply(state, token, response(state, false));
+		return;
 	}
+
+	// A heartbeat does not depend on the log, so it gets a reply even while the disk is busy.
+	if (isHeartbeat(request)) {
+		reply(state, token, response(state, true));
+		return;
+	}
+
+	if (!previousEntryMatches(state, request)) {
+		// The logs merely differ, so the leader may immediately retry with earlier entries.
+		const noRetryBackoff = true;
+		reply(state, token, response(state, false, noRetryBackoff));
+		return;
+	}
+
+	const lastNewIndex = request.previous.index + request.entries.length;
+	storeEntries(state, request);
+	checkCaughtUp(state, request);
+
+	const { rules } = state.options;
+	commitThrough(state, rules.followerCommitIndex(request.commitIndex, lastNewIndex, state.entries.lastIndex));
+	reply(state, token, response(state, true), lastNewIndex);
 }
 
 /**
@@ -51,8 +63,8 @@ function isForeign(state: RaftState, { index, term }: SnapshotMeta): boolean {
 }
 
 /**
- * Returns false if the log contains the snapshot's last entry. The log then has everything in the snapshot, and must
- * keep the entries after it, because they may be committed (§7).
+ * Returns false if the snapshot's last entry is already committed or in the log. The log then has everything in the
+ * snapshot, and installing it would discard later entries that may be committed (Raft §7).
  */
 export function needsSnapshot(state: RaftState, { index, term }: SnapshotMeta): boolean {
 	return index > state.commitIndex && state.entries.termAt(index) !== term;
@@ -90,8 +102,8 @@ function acceptLeader(state: RaftState, term: number, from: Peer): boolean {
 	);
 
 	if (state.votedFor === state.options.self.id) {
-		// The election is decided. After a restart, this server must not conclude from its own vote that it was the leader
-		// in this term.
+		// This server lost the election, so replace its vote for itself. With two voters, a vote for itself is taken as
+		// proof that no other server has led since (see `election.ts`), which is no longer true.
 		state.votedFor = from.id;
 		hardStateChanged(state);
 	}
@@ -117,8 +129,8 @@ function previousEntryMatches(state: RaftState, { previous }: AppendRequest): bo
 }
 
 /**
- * Stores new entries. Removes entries only if they differ from the leader's, because a delayed call must not shorten
- * the log (§5.3; figure 2: "if an existing entry conflicts").
+ * Appends the request's entries to the log. Existing entries are removed only if they conflict with the leader's,
+ * because a delayed call must not shorten the log (§5.3; figure 2: "if an existing entry conflicts").
  */
 function storeEntries(state: RaftState, { entries }: AppendRequest): void {
 	for (const entry of entries) {

@@ -96,13 +96,18 @@ function quorumContactMs(state: RaftState): number {
 	);
 }
 
+/**
+ * Returns when the lease ends. The lease is the time after the last contact with a quorum during which this server
+ * assumes that it is still the leader.
+ */
 function leaseEndMs(state: RaftState): number {
 	return quorumContactMs(state) + state.options.timings.leaderLeaseTimeoutMs;
 }
 
 /**
- * Returns when a leader without a quorum steps down. A leader that was itself stalled could neither call its followers
- * nor read their replies, so it gets more time: an election would only add to the load.
+ * Returns when a leader without a quorum steps down, which is normally at the end of its lease (`endMs`). A leader
+ * whose own process was stalled could neither call its followers nor read their replies, and an election would only add
+ * to the load. It therefore gets two more lease periods after the stall, but at most six after `endMs`.
  */
 function stepDownMs(state: RaftState, endMs: number): number {
 	const { leaderLeaseTimeoutMs: leaseMs } = state.options.timings;
@@ -126,6 +131,8 @@ export function checkLease(state: RaftState): void {
 export function advanceCommit(state: RaftState): void {
 	const progress = progressOf(state);
 	const { self, rules, timings } = state.options;
+
+	// The highest index that a quorum has stored.
 	const index = majorityValue(
 		voters(activeConfiguration(state)).map(({ id }) =>
 			id === self.id ? state.entries.durableIndex : (progress.get(id)?.matchIndex ?? 0),
@@ -152,7 +159,8 @@ export function handleReplicationReply(state: RaftState, context: CallContext, r
 	const { request, to } = context.call;
 	const { from = to.id } = response;
 	if (from !== to.id && isVoter(activeConfiguration(state), from)) {
-		// Two servers have swapped addresses. This reply must not count as coming from a second voter.
+		// A different voter now runs at this address. Treat the call as failed, so that one server is not counted as two
+		// voters.
 		handleFailedCall(state, context);
 		return;
 	}
@@ -160,8 +168,8 @@ export function handleReplicationReply(state: RaftState, context: CallContext, r
 	const progress = progressOf(state).get(to.id);
 	if (progress === undefined) return;
 	if (state.leading?.isLeaseOver === true && request.kind === "append" && response.lastIndex < progress.matchIndex) {
-		// The follower has lost its data, and may have forgotten that it elected another leader while this server was
-		// stalled.
+		// The follower has fewer entries than it once confirmed, so it has lost its data. It may have forgotten that it
+		// elected another leader while this server was stalled, so its reply must not renew the lease.
 		handleFailedCall(state, context);
 		return;
 	}
@@ -200,8 +208,8 @@ function handleAppendReply(
 }
 
 /**
- * Handles the first successful heartbeat after failed ones. Earlier calls have most likely been lost, so there is no
- * need to wait for them to time out.
+ * Handles a successful heartbeat. If earlier heartbeats failed, the follower has just become reachable again. The calls
+ * in flight have then most likely been lost, so replication restarts without waiting for them to time out.
  */
 function markReachable(state: RaftState, progress: Progress): void {
 	if (progress.heartbeatFailureCount === 0) return;
@@ -213,8 +221,8 @@ function markReachable(state: RaftState, progress: Progress): void {
 
 /**
  * Handles a rejection, which means that the logs differ just before the entries that were sent. The next call starts
- * earlier (Raft §5.3), and no later than just after the follower's last entry. The protocol does not say where the
- * follower's conflicting term begins, so the step doubles each time.
+ * earlier (Raft §5.3), and no later than just after the follower's last entry. The reply does not say how far back the
+ * logs differ, so the distance doubles with each rejection.
  */
 function handleRejection(state: RaftState, progress: Progress, request: AppendRequest, response: Response): void {
 	dropInFlight(state, progress);
@@ -225,6 +233,7 @@ function handleRejection(state: RaftState, progress: Progress, request: AppendRe
 	const next = Math.min(tried - progress.stepBack, response.lastIndex + 1);
 	progress.nextIndex = Math.max(next, progress.matchIndex + 1);
 	progress.stepBack *= 2;
+	// Wait before retrying, unless the follower allows an immediate retry and the next call starts at a different index.
 	if (!response.noRetryBackoff || progress.nextIndex === tried) backOff(state, progress);
 }
 
@@ -235,6 +244,7 @@ export function handleFailedCall(state: RaftState, { call }: CallContext): void 
 	if (leading === undefined || progress === undefined) return;
 
 	if (call.request.kind === "timeout-now") {
+		// Let `transferStep` send the request again.
 		if (leading.transfer?.target === call.to.id) leading.transfer.timeoutNowSent = false;
 		return;
 	}

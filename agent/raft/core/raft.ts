@@ -58,22 +58,23 @@ import type {
 import { askLeadership } from "./verify.ts";
 
 /**
- * The number of entries that a leader without followers removes from memory at a time. Smaller batches cost more per
- * entry, and larger ones cost time in the garbage collector.
+ * A leader without followers removes applied entries from memory once this many have accumulated. Removing fewer at a
+ * time costs more per entry, and keeping more costs time in the garbage collector.
  */
 const soloCompactionEntries = 256;
 
 /**
  * The Raft algorithm without a clock, network or disk. The caller
  *
- * 1. reports what happens (`tick`, `receive`, `answered`, `callFailed`, `propose` and so on),
+ * 1. reports what happens (`tick`, `receive`, `callReplied`, `callFailed`, `propose` and so on),
  * 2. acts on `takeOutputs()` immediately,
  * 3. takes a batch (`takeBatch`), makes it durable, calls `batchStored` and acts on the batch's outputs, one batch at a
  *    time,
  * 4. applies the entries through `commitIndex` in order, and
  * 5. calls `tick` again at `nextDueMs()`.
  *
- * Methods throw if an invariant is broken, in which case the server must stop.
+ * A `token` is any value that the caller passes with a request. The output that concludes the request carries the same
+ * value. Methods throw if an invariant is broken, in which case the server must stop.
  */
 export class Raft {
 	readonly #state: RaftState;
@@ -95,6 +96,8 @@ export class Raft {
 
 	get hardState(): HardState {
 		const { term, votedFor, isCatchingUp, hasJustCaughtUp } = this.#state;
+		// The end of catch-up may be recorded only after the entries are durable, so `takeBatch` stores it separately, as
+		// `hardStateAfter`.
 		return isCatchingUp || hasJustCaughtUp ? { term, votedFor, isCatchingUp: true } : { term, votedFor };
 	}
 
@@ -192,6 +195,7 @@ export class Raft {
 	stalled(nowMs: number): void {
 		const state = this.#state;
 		state.stalledAtMs = nowMs;
+		// Only a follower with a known leader postpones its election, and only once per timeout.
 		if (state.leading !== undefined || state.isElectionPostponed || state.leader === undefined) return;
 
 		state.isElectionPostponed = true;
@@ -238,8 +242,8 @@ export class Raft {
 	}
 
 	/**
-	 * Handles a request from another server. An output with this token follows, which either replies or installs a
-	 * snapshot.
+	 * Handles a request from another server. An output with this token follows: either the reply, or an instruction to
+	 * install a snapshot.
 	 */
 	receive(request: Request, token: unknown): void {
 		const state = this.#state;
@@ -256,12 +260,14 @@ export class Raft {
 			case "snapshot":
 				handleSnapshotRequest(state, request, token);
 				return;
-			case "timeout-now":
+			case "timeout-now": {
 				// The election starts immediately, without a pre-vote. The vote requests are marked as a transfer, so that
 				// voters do not reject them (thesis §3.10).
-				if (state.role === "follower") startElection(state, true);
+				const isLeadershipTransfer = true;
+				if (state.role === "follower") startElection(state, isLeadershipTransfer);
 				reply(state, token, response(state, true));
 				return;
+			}
 		}
 	}
 
@@ -319,22 +325,27 @@ export class Raft {
 		startTransfer(this.#state, target, token);
 	}
 
-	/** Asks whether this server is still the leader. A `verified` or `not-leader` output with this token follows. */
+	/**
+	 * Starts verifying that this server is still the leader. A `verified` or `not-leader` output with this token follows.
+	 */
 	askLeadership(token: unknown): void {
 		askLeadership(this.#state, token);
 	}
 
 	/**
 	 * Reports that a snapshot of this server's own state through `meta.index` is durable. Removes the entries through
-	 * `compactIndex` from memory; `compactedIndex` shows how far that got.
+	 * `compactIndex` from memory, except those that are not durable yet; afterwards, `compactedIndex` is the last index
+	 * that was actually removed.
 	 */
 	snapshotTaken(meta: SnapshotMeta, compactIndex: number): void {
 		assert(
 			meta.index <= this.#state.commitIndex && compactIndex <= meta.index,
 			"a snapshot holds only committed entries",
 		);
+
 		if (this.#state.leading !== undefined) this.#state.leading.snapshotWanted = false;
 		if (meta.index <= (this.#state.snapshot?.index ?? 0)) return;
+
 		this.#state.snapshot = meta;
 		// Entries that are not on this server's disk yet must stay in memory until they are written.
 		this.#state.entries.compact(Math.min(compactIndex, this.#state.entries.durableIndex));
@@ -361,7 +372,10 @@ export class Raft {
 		reply(this.#state, token, response(this.#state, false));
 	}
 
-	/** Asks for a new snapshot, because the stored one cannot be sent to a follower. */
+	/**
+	 * Requests a new snapshot by setting `snapshotWanted`, because the stored one is damaged and cannot be sent to a
+	 * follower.
+	 */
 	replaceSnapshot(): void {
 		if (this.#state.leading !== undefined) this.#state.leading.snapshotWanted = true;
 	}
@@ -372,8 +386,8 @@ export class Raft {
 	}
 
 	/**
-	 * Removes applied entries from memory if this server is a leader without followers. If a follower is added later, a
-	 * snapshot is taken first (`snapshotWanted`).
+	 * Removes applied entries from memory if this server is a leader without followers, because no other server needs
+	 * them. If a follower is added later, a new snapshot is taken for it (`snapshotWanted`).
 	 */
 	forgetApplied(appliedIndex: number): void {
 		const { entries } = this.#state;
@@ -416,6 +430,8 @@ export class Raft {
 
 		const last = batch.entries.at(-1);
 		if (last !== undefined) state.entries.stored(last.index);
+		// If the term or vote changed again during the write, `isHardStateBeingStored` was reset, and the stored values are
+		// already outdated.
 		if (batch.hardState !== undefined && state.hardStateTaken) {
 			state.hardStateDurable = true;
 			hardStateStored(state);

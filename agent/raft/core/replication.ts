@@ -3,7 +3,10 @@ import type { Progress } from "./leader-state.ts";
 import { type RaftState, send } from "./state.ts";
 import type { AppendRequest, Peer, SnapshotRequest } from "./types.ts";
 
-/** Sends the follower its missing entries, as far as its mode allows, and any new commit index. */
+/**
+ * Sends the follower its missing entries and any new commit index. Stops when the limit for calls in flight is reached,
+ * which is one call while probing. Sends a snapshot instead if the entries have been compacted.
+ */
 export function replicateTo(state: RaftState, to: Peer, progress: Progress): void {
 	const { limits } = state.options;
 	const inFlightMax = () => (progress.mode === "probe" ? 1 : limits.inFlightMax);
@@ -45,6 +48,8 @@ function sendAppend(state: RaftState, to: Peer, progress: Progress): boolean {
 
 	progress.sentCommitIndex = Math.max(progress.sentCommitIndex, commitIndex);
 	progress.sendCommitAtMs = undefined;
+	// In pipeline mode, assume that the call will succeed, so that the next one can be sent without waiting for the
+	// reply.
 	if (progress.mode === "pipeline") progress.nextIndex += entries.length;
 	return true;
 }
@@ -106,8 +111,8 @@ export function sendHeartbeatIfDue(state: RaftState, to: Peer, progress: Progres
 }
 
 /**
- * Abandons the calls in flight and falls back to one call at a time, starting after the last entry that is known to
- * have arrived.
+ * Abandons the calls in flight and falls back to one call at a time (`probe` mode), starting after the last entry that
+ * is known to have arrived. A snapshot that is being sent is not affected.
  */
 export function dropInFlight(state: RaftState, progress: Progress): void {
 	for (const id of progress.inFlight) state.calls.delete(id);

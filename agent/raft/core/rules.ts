@@ -1,13 +1,16 @@
 import type { Position } from "./types.ts";
 
-/** The decisions that the proofs in the Raft paper depend on, as pure functions. */
+/**
+ * The decisions that the proofs in the Raft paper depend on, as pure functions. Tests can replace them with wrong ones,
+ * to verify that the resulting bugs are detected.
+ */
 export interface Rules {
 	/** Returns true if the candidate's log is at least as up-to-date as the voter's (§5.4.1). */
 	upToDate(candidate: Position, voter: Position): boolean;
 
 	/**
 	 * Returns true if an entry is committed as soon as a quorum has stored it. This holds only for entries from the
-	 * current term, which also commit the entries before them (§5.4.2).
+	 * current term. Entries from earlier terms are committed indirectly, together with a later entry (§5.4.2).
 	 */
 	commitsByCounting(entryTerm: number, currentTerm: number): boolean;
 
@@ -34,8 +37,9 @@ export const raftRules: Rules = {
 };
 
 /**
- * Returns the largest value that a majority of `values` has reached, or 0 if there are none. Used for the highest index
- * that a quorum has stored (Raft §5.3), and also for times and rounds.
+ * Returns the largest value that a majority of `values` has reached, or 0 if there are none. For example, the result
+ * for 9, 7 and 4 is 7. Used for the highest index that a quorum has stored (Raft §5.3), and also for the time of the
+ * last contact with a quorum and for confirmed heartbeat rounds.
  */
 export function majorityValue(values: readonly number[]): number {
 	if (values.length === 0) return 0;

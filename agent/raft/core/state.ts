@@ -77,12 +77,13 @@ export interface RaftState {
 	 * new, or a voter that has lost its disk and kept its ID.
 	 */
 	isCatchingUp: boolean;
-	/** The leader's term, and the commit index that this server has to reach in it. */
+	/** While catching up: the leader's term, and the commit index that this server's log must reach to end catch-up. */
 	catchUpGoal: Position | undefined;
 	/** Whether the next batch must record that catch-up has ended. */
 	hasJustCaughtUp: boolean;
 	/** Whether the disk has the current term and vote. */
 	hardStateDurable: boolean;
+	/** Whether the current term and vote are in a batch that has been handed to the disk. */
 	hardStateTaken: boolean;
 	leader: Peer | undefined;
 	/** When this server last heard from the leader of this term. */
@@ -91,23 +92,28 @@ export interface RaftState {
 	snapshot: SnapshotMeta | undefined;
 	commitIndex: number;
 	/**
-	 * In ascending order. The first one is committed. The last one is active, because a configuration takes effect as
-	 * soon as it is stored (Raft §6).
+	 * The cluster configurations, by ascending index. The first one is committed. The last one is active, because a
+	 * configuration takes effect as soon as it is in the log (Raft §6).
 	 */
 	configurations: IndexedConfiguration[];
 	electionDueMs: number;
-	/** Whether a stall has already postponed `electionDueMs`. */
+	/**
+	 * Whether `electionDueMs` has already been postponed because of a stall, which is a period in which this process got
+	 * no CPU time.
+	 */
 	isElectionPostponed: boolean;
 	/** When this server last resumed after a stall. */
 	stalledAtMs: number;
 	/** IDs of the servers that granted a vote or pre-vote in the current election. */
 	votes: Set<string>;
 	/**
-	 * IDs of the voters whose address is now used by a non-voter that granted a vote or pre-vote in the current election.
+	 * IDs of the voters whose vote or pre-vote in the current election was granted by a replacement: a server that runs
+	 * at the voter's address with a different ID, usually because it has lost its data.
 	 */
 	votesInPlace: Set<string>;
 	/** IDs of the voters that granted a vote or pre-vote in the current election while they were catching up. */
 	votesCatchingUp: Set<string>;
+	/** Set only while this server is the leader. */
 	leading: LeaderState | undefined;
 	/** Calls whose result still matters, by ID. */
 	readonly calls: Map<number, CallContext>;
@@ -188,8 +194,8 @@ export function voterCount(state: RaftState): number {
 
 /**
  * Returns true if this server is the only voter. No other server can then be the leader, because this server would
- * first have to store an entry that makes it a voter (thesis §4.1). Always false while catching up, because this server
- * may have lost such an entry.
+ * first have to store the entry that makes the other one a voter (thesis §4.1). Always false while catching up, because
+ * this server may have lost such an entry.
  */
 export function isOnlyVoter(state: RaftState): boolean {
 	const [voter, another] = voters(activeConfiguration(state));
@@ -217,6 +223,7 @@ export function commitThrough(state: RaftState, index: number): void {
 	if (index <= state.commitIndex) return;
 	assert(index <= state.entries.lastIndex, "only entries in the log are committed");
 	state.commitIndex = index;
+	// Keep only the newest committed configuration and the uncommitted ones after it.
 	while ((state.configurations[1]?.index ?? Number.POSITIVE_INFINITY) <= index) state.configurations.shift();
 }
 
@@ -257,6 +264,7 @@ export function leaveRole(state: RaftState): void {
 	}
 }
 
+/** Marks the term and the vote as changed, so that the next batch stores them. */
 export function hardStateChanged(state: RaftState): void {
 	state.hardStateDurable = false;
 	state.hardStateTaken = false;
@@ -272,8 +280,8 @@ export function startElectionTimer(state: RaftState, timeoutMs: number): void {
 }
 
 /**
- * Starts the timer of a new or restarted server. The only voter starts its election immediately, because no other
- * server can lead.
+ * Starts the election timer of a new or restarted server. If it is the only voter, the timer expires immediately,
+ * because there is no other leader to wait for.
  */
 export function startFirstElectionTimer(state: RaftState): void {
 	startElectionTimer(state, state.options.timings.heartbeatTimeoutMs);
@@ -298,7 +306,8 @@ export function send(
 	};
 
 	state.calls.set(call.id, { call, sentAtMs: state.nowMs, round: options.round ?? 0 });
-	(options.afterStore === true ? state.outputsAfterStore : state.outputs).push({ kind: "call", call });
+	const queue = options.afterStore === true ? state.outputsAfterStore : state.outputs;
+	queue.push({ kind: "call", call });
 	return call.id;
 }
 
@@ -306,9 +315,10 @@ export function send(
  * Replies to a request, but only once everything that the reply confirms is durable: the term, the vote and the entries
  * through `confirmedIndex`.
  */
-export function reply(state: RaftState, token: unknown, response: Response, confirmedIndex = 0): void {
-	const durable = state.hardStateDurable && state.entries.durableIndex >= confirmedIndex;
-	(durable ? state.outputs : state.outputsAfterStore).push({ kind: "answer", token, response });
+export function reply(state: RaftState, token: unknown, result: Response, confirmedIndex = 0): void {
+	const isDurable = state.hardStateDurable && state.entries.durableIndex >= confirmedIndex;
+	const queue = isDurable ? state.outputs : state.outputsAfterStore;
+	queue.push({ kind: "answer", token, response: result });
 }
 
 export function response(state: RaftState, success: boolean, noRetryBackoff = false): Response {

@@ -4,9 +4,9 @@ import { noLeaderHere } from "./core-errors.ts";
 import { activeConfiguration, type RaftState, send } from "./state.ts";
 
 /**
- * Starts a leadership transfer (thesis §3.10). The leader stops accepting entries, sends the target all entries that it
- * lacks, and asks it to start an election. If the target has not taken over within the election timeout, the leader
- * resumes. Fails with `NO_LEADER` or `TRANSFER_REFUSED`.
+ * Starts a leadership transfer (Raft thesis §3.10) to `target`, or to the voter with the longest log. The leader stops
+ * accepting entries, sends the target its missing entries, and then asks it to start an election. If the target has not
+ * taken over within the election timeout, the leader resumes. Fails with `NO_LEADER` or `TRANSFER_REFUSED`.
  */
 export function startTransfer(state: RaftState, target: string | undefined, token: unknown): void {
 	const { leading } = state;
@@ -28,6 +28,7 @@ function mostUpToDate(state: RaftState, others: readonly { readonly id: string }
 	return [...others].sort((a, b) => matched(b.id) - matched(a.id))[0]?.id;
 }
 
+/** Advances the transfer: fails it after the timeout, or sends `timeout-now` once the target has all entries. */
 export function transferStep(state: RaftState): void {
 	const { leading } = state;
 	const transfer = leading?.transfer;

@@ -11,8 +11,9 @@ export interface Configuration {
 }
 
 /**
- * `no-op` is a new leader's first entry (Raft §8). `barrier` is used only to wait until everything before it is
- * applied. Neither reaches the state machine. `restore` carries part of a snapshot that replaces the state.
+ * `command` is applied to the state machine. `no-op` is a new leader's first entry (Raft §8). `barrier` is used only to
+ * wait until everything before it is applied. `configuration` changes the cluster's servers. `restore` carries part of
+ * a snapshot that replaces the state.
  */
 export type EntryType = "command" | "no-op" | "barrier" | "configuration" | "restore";
 
@@ -34,6 +35,7 @@ export interface SnapshotMeta {
 	readonly configurationIndex: number;
 }
 
+/** Identifies an entry in the log. */
 export interface Position {
 	readonly index: number;
 	readonly term: number;
@@ -56,6 +58,7 @@ export interface AppendRequest {
 	readonly kind: "append";
 	readonly term: number;
 	readonly from: Peer;
+	/** The position of the entry just before `entries`. The follower's log must match it. */
 	readonly previous: Position;
 	readonly entries: readonly Entry[];
 	readonly commitIndex: number;
@@ -65,6 +68,7 @@ export interface VoteRequest {
 	readonly kind: "vote";
 	readonly term: number;
 	readonly from: Peer;
+	/** The position of the last entry in the candidate's log. */
 	readonly last: Position;
 	/**
 	 * Whether the leader asked for this election. If so, voters do not reject it on the grounds that they still have a
@@ -120,7 +124,7 @@ export interface Response {
 	readonly isCatchingUp?: true;
 }
 
-/** A request to be sent. The caller reports its result to `answered` or `callFailed`, with this ID. */
+/** A request to be sent. The caller reports the outcome to `Raft.callReplied` or `Raft.callFailed`, with this ID. */
 export interface Call {
 	readonly id: number;
 	readonly to: Peer;
@@ -133,15 +137,18 @@ export interface Call {
  * request.
  */
 export type Output =
+	/** Send a request to another server. */
 	| { readonly kind: "call"; readonly call: Call }
+	/** Send the reply to a request from another server. */
 	| { readonly kind: "answer"; readonly token: unknown; readonly response: Response }
 	/** Receive the state of the snapshot, and then call `installed` or `installFailed`. */
 	| { readonly kind: "install"; readonly token: unknown; readonly request: SnapshotRequest }
 	/**
-	 * This server was still the leader after `askLeadership` was called. A read is current once everything through
+	 * This server was still the leader after `verifyLeadership` was called. A read is current once everything through
 	 * `readIndex` is applied (thesis §6.4).
 	 */
 	| { readonly kind: "verified"; readonly token: unknown; readonly readIndex: number }
+	/** `verifyLeadership` failed, because this server is not the leader or has stepped down. */
 	| { readonly kind: "not-leader"; readonly token: unknown }
 	/** A leadership transfer has ended. */
 	| { readonly kind: "transferred"; readonly token: unknown; readonly success: boolean };
@@ -156,4 +163,8 @@ export interface Batch {
 	readonly outputs: readonly Output[];
 }
 
+/**
+ * A `pre-candidate` is asking for pre-votes. It becomes a `candidate`, with a higher term, once a quorum has granted
+ * them.
+ */
 export type Role = "follower" | "pre-candidate" | "candidate" | "leader";

@@ -19,19 +19,22 @@ export function askLeadership(state: RaftState, token: unknown): void {
 }
 
 /**
- * Completes the verifications that a quorum has confirmed, and starts a new round if needed. Requests that arrive
- * during a round share the next one.
+ * Completes the verifications that a quorum has confirmed, and starts a new round if needed. A round sends one
+ * heartbeat to each follower. Only one round runs at a time, and requests that arrive during a round share the next
+ * one.
  */
 export function verificationStep(state: RaftState): void {
 	const { leading } = state;
 	if (leading === undefined || leading.verifications.length === 0) return;
 
 	settleVerifications(state);
-	if (leading.verifications.length === 0 || leading.verifications.some(({ round }) => round !== undefined)) return;
+	const isRoundRunning = leading.verifications.some(({ round }) => round !== undefined);
+	if (leading.verifications.length === 0 || isRoundRunning) return;
 
 	leading.round++;
 	for (const verification of leading.verifications) verification.round = leading.round;
 	for (const progress of leading.progress.values()) progress.heartbeatDueMs = state.nowMs;
+	// If this server is the only voter, the new round is already confirmed.
 	settleVerifications(state);
 }
 

@@ -43,8 +43,8 @@ export interface LocalLogOptions<Result> {
 }
 
 /**
- * A command that is waiting to be stored and applied. One without a command is a barrier: it only waits for those
- * before it.
+ * A command that is waiting to be stored and applied. If `command` is undefined, this is a barrier, which only waits
+ * for the commands before it.
  */
 interface Pending<Result> {
 	readonly command: Uint8Array | undefined;
@@ -61,10 +61,12 @@ export class LocalLog<Result> implements ReplicatedLog<Result> {
 	readonly #options: LocalLogOptions<Result>;
 	readonly #pending: Pending<Result>[] = [];
 	#pendingBytes = 0;
+	/** `stopped`: not started yet, or closed. `leader`: running. `failed`: the disk or the state machine failed. */
 	#role: "stopped" | "leader" | "failed" = "stopped";
 	#started = false;
 	#failure: DiscoError | undefined;
 	#writer: SegmentWriter | undefined;
+	/** Set while proposals are being stored and applied, or a snapshot is being restored. */
 	#pumping: Promise<void> | undefined;
 	#snapshotting: Promise<void> | undefined;
 	#closing: Promise<void> | undefined;
@@ -88,7 +90,8 @@ export class LocalLog<Result> implements ReplicatedLog<Result> {
 			this.#entriesSinceSnapshot = recovered.entryCount;
 			this.#lastIndex = recovered.lastIndex + 1;
 
-			// This append also syncs entries that were readable but not synced after a crash, before a client can read them.
+			// After a crash, entries may be readable without having been synced. This append also syncs them, so that no
+			// client reads data that a power failure could still undo.
 			await this.#writer.append([
 				{ type: "leader-began", term: this.#term, index: this.#lastIndex, command: new Uint8Array() },
 			]);
@@ -119,7 +122,7 @@ export class LocalLog<Result> implements ReplicatedLog<Result> {
 		this.#assertRunning();
 
 		const restoring = this.#restore(snapshot);
-		// From here on, proposals wait as they do for any other disk operation. `#resume` picks them up afterwards.
+		// Mark the log as busy, so that new proposals are queued during the restore. `#resume` processes them afterwards.
 		this.#pumping = restoring.then(
 			() => this.#resume(),
 			() => this.#resume(),
@@ -169,7 +172,8 @@ export class LocalLog<Result> implements ReplicatedLog<Result> {
 
 	/** Stores and applies batches until no proposals are left. Never throws. */
 	async #pump(): Promise<void> {
-		// Include everything that is proposed in the same turn of the event loop.
+		// Wait for one microtask, so that the first batch includes everything that is proposed synchronously after this
+		// call.
 		await undefined;
 
 		while (this.#pending.length > 0 && this.#failure === undefined) {
@@ -192,8 +196,8 @@ export class LocalLog<Result> implements ReplicatedLog<Result> {
 	}
 
 	/**
-	 * Writes the new state as a snapshot. A later start prefers the snapshot to older segments, which a crash may leave
-	 * behind.
+	 * Restores the state and writes it as a snapshot. If a crash leaves older segments behind, the next start ignores
+	 * them, because the snapshot has a higher index.
 	 */
 	async #restore({ pieces, newestIndex, giveWay }: ForeignSnapshot): Promise<number> {
 		const { disk, dir, machine } = this.#options;
@@ -208,7 +212,7 @@ export class LocalLog<Result> implements ReplicatedLog<Result> {
 			if (previous > 0) await disk.remove(snapshotPath(dir, previous));
 			await this.#writer?.removeThrough(head.index);
 		} catch (error) {
-			// The new state is already in memory, but the disk still has the old one.
+			// The new state is already in memory, but the disk may still have the old one, so the log must stop.
 			this.#fail(error, []);
 			throw this.#failure ?? error;
 		}
@@ -244,7 +248,8 @@ export class LocalLog<Result> implements ReplicatedLog<Result> {
 	}
 
 	/**
-	 * Confirms each command as soon as it is applied, so that the confirmed ones keep their results if a later one fails.
+	 * Applies a batch. Each command is confirmed and removed from `batch` as soon as it is applied, so that if a later
+	 * one fails, only the remaining commands are rejected.
 	 */
 	#applyBatch(batch: Pending<Result>[]): void {
 		for (let next = batch[0]; next !== undefined; next = batch[0]) {

@@ -28,8 +28,8 @@ class Recorder implements StateMachine<string> {
 	}
 }
 
-// Copies the state when `snapshot` is called, as the contract requires. A generator alone would copy it only on the
-// first read.
+// A `Recorder` that copies its state when `snapshot` is called, as `StateMachine` requires. The base class's generator
+// would copy it only when the first piece is read.
 export class Machine extends Recorder {
 	override snapshot(): Generator<Uint8Array> {
 		const frozen = new Recorder();
@@ -74,7 +74,7 @@ export interface TestedEngine {
 	readonly make: <Result>(machine: StateMachine<Result>) => ReplicatedLog<Result>;
 	/** Resolves when a started log accepts proposals. */
 	readonly ready?: (log: ReplicatedLog<unknown>) => Promise<void>;
-	/** Whether a snapshot that the state machine rejects still advances the index. */
+	/** Whether a restore uses up log indexes even if the state machine rejects the snapshot. */
 	readonly refusedUsesIndex: boolean;
 }
 

@@ -15,7 +15,10 @@ import {
 	wireVoteResponse,
 } from "./structs.ts";
 
-/** The first byte of a request is its index in this list. */
+/**
+ * Raft messages use the wire format of hashicorp/raft: a request is a type byte followed by a MessagePack struct. The
+ * type byte is the position of the request's kind in this list.
+ */
 const requestTypes = ["append", "vote", "snapshot", "timeout-now", "pre-vote"] as const;
 /** The wire numbers of the entry types. 2 and 3 belong to an old protocol version, and 64 exists only in disco. */
 const entryTypeNumbers: Readonly<Record<EntryType, number>> = {
@@ -28,8 +31,9 @@ const entryTypeNumbers: Readonly<Record<EntryType, number>> = {
 const entryTypes = new Map(Object.entries(entryTypeNumbers).map(([type, number]) => [number, type as EntryType]));
 
 /**
- * Appended to the ID in the votes of a server that is catching up. Version 0.3.0 would ignore a new field, but it
- * treats an unknown ID as a server without data.
+ * A server that is catching up may have lost its data, so its vote must not count fully. It signals this by appending
+ * this suffix to its ID. A new field would not work, because version 0.3.0 would ignore it, whereas that version
+ * already treats an unknown ID as a server without data.
  */
 const catchingUpSuffix = "/catching-up";
 
@@ -257,6 +261,7 @@ function decodeSender({ ID }: { readonly ID: Uint8Array | null }): Pick<Response
 		: { from };
 }
 
+/** Encodes a configuration. `Suffrage` is 0 for a voter and 1 for a non-voter. */
 export function encodeConfiguration({ servers }: Configuration): Uint8Array {
 	return encode(wireConfiguration, {
 		Servers: servers.map(({ id, address, voter }) => ({ Suffrage: voter ? 0 : 1, ID: id, Address: address })),

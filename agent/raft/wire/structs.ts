@@ -1,6 +1,9 @@
 import { bool, bytes, type Infer, i64, list, string, struct, u8, u64 } from "../../../lib/msgpack/index.ts";
 
-/** Consul's structs (docs/internals/raft.md), with their fields in Consul's order. */
+/**
+ * The fields that every Raft message starts with. The structs in this file match Consul's, including the order of their
+ * fields (see docs/internals/raft.md).
+ */
 const header = { ProtocolVersion: i64, ID: bytes, Addr: bytes };
 
 export const wireLog = struct({

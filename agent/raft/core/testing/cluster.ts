@@ -34,16 +34,19 @@ interface StoredState {
 }
 
 export interface Node {
+	/** The name under which tests address this server. */
 	readonly id: string;
 	/** The ID that the server reports in its replies. It differs from `id` after `wipe`. */
 	readonly ownId: string;
 	raft: Raft;
 	stored: StoredState;
 	running: boolean;
+	/** While true, the disk does not complete writes, so `batch` stays pending. */
 	diskHeld: boolean;
 	batch: Batch | undefined;
 	nowMs: number;
 	appliedIndex: number;
+	/** The commands that the server has applied, which serve as its state. */
 	applied: string[];
 }
 
@@ -60,8 +63,8 @@ type Message =
 const decodeText = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
 
 /**
- * A simulated cluster in which tests advance the messages, disks and clocks by hand. It keeps a transcript of what
- * happens.
+ * A simulated cluster in which tests deliver messages, complete disk writes and advance clocks step by step. It keeps a
+ * transcript of what happens, in which `3/2` stands for index 3 in term 2, and `t2` for term 2.
  */
 export class Cluster {
 	readonly nodes = new Map<string, Node>();
@@ -217,6 +220,7 @@ export class Cluster {
 		for (const message of lost) if (notifySenders) this.#fail(message);
 	}
 
+	/** Cuts the network link between two servers, in both directions. */
 	cut(a: string, b: string): void {
 		this.#cutLinks.add(`${a} ${b}`).add(`${b} ${a}`);
 	}
@@ -235,6 +239,7 @@ export class Cluster {
 		this.deliver();
 	}
 
+	/** Takes a snapshot of the server's applied state, and compacts its log except for the last `keepEntries` entries. */
 	snapshot(id: string, keepEntries: number): void {
 		const node = this.node(id);
 		const index = node.appliedIndex;
@@ -289,10 +294,11 @@ export class Cluster {
 		}
 
 		const { request } = message.call;
-		if (!(this.quietHeartbeats && request.kind === "append" && isHeartbeat(request)))
-			this.say(
-				`${message.from}->${to.id} ${message.kind === "request" ? formatRequest(request) : formatReply(request, message.response)}`,
-			);
+		const isHidden = this.quietHeartbeats && request.kind === "append" && isHeartbeat(request);
+		if (!isHidden) {
+			const text = message.kind === "request" ? formatRequest(request) : formatReply(request, message.response);
+			this.say(`${message.from}->${to.id} ${text}`);
+		}
 
 		const before = to.raft.role;
 		if (message.kind === "request") {
@@ -305,6 +311,7 @@ export class Cluster {
 		this.settle(to);
 	}
 
+	/** Notifies the caller that its call has failed. */
 	#fail(message: Message): void {
 		const caller = this.node(message.kind === "request" ? message.from : message.to);
 		if (!caller.running) return;
