@@ -42,8 +42,8 @@ export type AclTokenFilter = ReadOptions & {
 };
 
 /**
- * `/v1/acl`: access control. Calls fail with `HTTP_STATUS` 401 if ACLs are disabled on the agent, and with 403 if the
- * token lacks the permission or the policy or token does not exist.
+ * `/v1/acl`: access control. Calls fail with `HTTP_STATUS` 401 if ACLs are disabled on the agent. They fail with 403 if
+ * the caller's token lacks the permission, or if the requested policy or token does not exist.
  */
 export interface AclClient {
 	/**
@@ -72,8 +72,8 @@ export interface AclClient {
 	 */
 	explain(question: AclExplainRequest, options?: CallOptions): Promise<AclExplanation>;
 	/**
-	 * disco only: lists the requests that tokens make without a rule that allows them, while the default policy is
-	 * `allow`. With `deny`, these requests would fail.
+	 * disco only: lists the requests that succeed only because the default policy is `allow`, grouped by token. No rule
+	 * allows these requests, so they would fail with the default policy `deny`.
 	 */
 	uses(options?: CallOptions): Promise<readonly AclTokenUses[]>;
 

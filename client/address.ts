@@ -36,20 +36,25 @@ export function parseAgentAddress(given: string, options: { readonly tls?: boole
 	}
 
 	const protocol = scheme === "https" || options.tls === true ? "https" : "http";
-	const address = scheme === undefined ? text : text.slice(scheme.length + 3);
+	const address = scheme === undefined ? text : text.slice(`${scheme}://`.length);
 	if (/^[^/?#]*@/.test(address))
 		throw invalidAddress(text, "it must not contain a user or password; set CONSUL_HTTP_AUTH=USER:PASSWORD instead");
 
-	// A host name cannot consist of digits only, so `8500` is a port.
+	// A host name cannot consist of digits only, so a bare number such as `8500` is treated as a port.
 	const rest = scheme === undefined && /^\d{1,5}$/.test(address) ? `:${address}` : address;
-	const parts = /^(\[[0-9a-f:.%]+\]|[^:/?#\s@]*)(?::(\d*))?(\/[^?#\s]*)?$/i.exec(rest);
-	if (parts === null) return parseBareIpv6(rest, protocol) ?? fail(text);
+	const match = /^(\[[0-9a-f:.%]+\]|[^:/?#\s@]*)(?::(\d*))?(\/[^?#\s]*)?$/i.exec(rest);
+	if (match === null) return parseBareIpv6(rest, protocol) ?? fail(text);
 
-	const host = (parts[1] ?? "").replace(/^\[|\]$/g, "") || "127.0.0.1";
-	const schemePort = scheme === undefined ? defaultPort : scheme === "https" ? 443 : 80;
-	const port = parts[2] === undefined || parts[2] === "" ? schemePort : Number(parts[2]);
+	const [, hostText = "", portText = "", path = ""] = match;
+	const host = hostText.replace(/^\[|\]$/g, "") || "127.0.0.1";
+
+	// Without a port, a URL uses its scheme's standard port, and a plain host uses the agent's default port.
+	const standardPort = scheme === "https" ? 443 : 80;
+	const impliedPort = scheme === undefined ? defaultPort : standardPort;
+	const port = portText === "" ? impliedPort : Number(portText);
 	if (port < 1 || port > 65535) throw invalidAddress(text, `port ${port} is not between 1 and 65535`);
-	return tcpAddress(protocol, host, port, (parts[3] ?? "").replace(/\/+$/, ""));
+
+	return tcpAddress(protocol, host, port, path.replace(/\/+$/, ""));
 }
 
 function parseSocketAddress(text: string): AgentAddress {
@@ -58,6 +63,7 @@ function parseSocketAddress(text: string): AgentAddress {
 	return { protocol: "http", host: "", port: 0, socketPath, pathPrefix: "", text };
 }
 
+/** Parses an IPv6 address without brackets or a port. Returns undefined if the text is not one. */
 function parseBareIpv6(rest: string, protocol: "http" | "https"): AgentAddress | undefined {
 	// A string such as `::1:8500` is a valid IPv6 address, but was almost certainly meant as an address plus a port.
 	const [, host, port] = /^(::1|::):(\d{4,5})$/.exec(rest) ?? [];
@@ -75,7 +81,7 @@ function fail(text: string): never {
 }
 
 function invalidAddress(text: string, reason: string): DiscoError {
-	// The text before an @ may contain a password.
+	// Hide the text before an @, because it may contain a password.
 	const displayText = quoteText(text.replace(/^([a-z0-9+.-]+:\/\/)?[^/]*@/i, "$1...@"));
 	return new DiscoError(
 		"ADDRESS_INVALID",

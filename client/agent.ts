@@ -69,7 +69,7 @@ export interface MemberReachability {
 	readonly Name: string;
 	readonly Addr: string;
 	readonly Port: number;
-	/** The same as in `AgentMember`. Members that have failed or left are not expected to reply. */
+	/** The gossip status, as in `AgentMember`. Members that have failed or left are not expected to reply. */
 	readonly Status: number;
 	/** Milliseconds until the acknowledgement arrived, or null if it did not arrive in time. */
 	readonly AckMs: number | null;
@@ -164,7 +164,10 @@ export interface AgentClient {
 	metrics(options?: CallOptions): Promise<AgentMetrics>;
 	/** Lists the agent's own certificates with their remaining validity. Consul has supported this since 2.0. */
 	certificates(options?: CallOptions): Promise<readonly AgentCertificate[]>;
-	/** Returns the metrics in Prometheus' text format. The agent needs `telemetry { prometheus_retention_time }`. */
+	/**
+	 * Returns the metrics in Prometheus' text format. This requires `telemetry { prometheus_retention_time }` in the
+	 * agent's configuration.
+	 */
 	metricsText(options?: CallOptions): Promise<string>;
 	/** Follows the agent's log line by line until you leave the loop or abort `signal`. */
 	monitor(
@@ -199,7 +202,8 @@ export function createAgentClient(requester: Requester): AgentClient {
 		(await read<T>(requester, path, options, query)).value;
 
 	/**
-	 * Returns the response body regardless of the health status, or undefined if the service or instance does not exist.
+	 * Reads a health endpoint. Its status code reflects the worst check (200 for passing, 429 for warning, 503 for
+	 * critical), so none of these is an error. Returns undefined if the service or instance does not exist.
 	 */
 	async function health<T>(path: string, options: CallOptions = {}): Promise<T | undefined> {
 		const response = await requester.request({ path, ...callOptions(options) });
@@ -226,7 +230,6 @@ export function createAgentClient(requester: Requester): AgentClient {
 		services: (options) => get(v1("agent", "services"), options),
 		service: async (id, options) =>
 			(await readOptional<AgentService>(requester, v1("agent", "service", id), options)).value,
-		// The status code also reflects the worst status: 429 for warning, 503 for critical.
 		serviceHealth: async (name, options) =>
 			(await health<readonly AgentServiceHealth[] | null>(v1("agent", "health", "service", "name", name), options)) ??
 			[],
@@ -260,7 +263,7 @@ export function createAgentClient(requester: Requester): AgentClient {
 		reachability: (options = {}) =>
 			get(
 				v1("agent", "reachability"),
-				// The agent responds only after the time has elapsed.
+				// The agent responds only after it has waited `forMs` for replies, so the request's timeout must be longer.
 				{ ...options, timeoutMs: options.timeoutMs ?? (options.forMs ?? 0) + 60_000 },
 				{
 					timeout: options.forMs === undefined ? undefined : `${options.forMs}ms`,

@@ -8,15 +8,23 @@ import { HttpStatusError, isHttpStatus } from "./errors.ts";
 import type { Requester } from "./http/request.ts";
 import type { AnnouncedTool } from "./options.ts";
 
+// A tool is a long-running program, such as a balancer or a registrator. It regularly sends the agent an announcement:
+// a description of its state, which appears in the web UI and in `disco status`. While the state is unchanged, it sends
+// only a small renewal.
+
 /** How often the tool checks whether its state has changed. */
 const checkMs = 200;
 /**
- * The pause between checks is this many times as long as a check takes, so that a large state uses only a small share
- * of the tool's time.
+ * If a check is slow, the pause before the next one is this many times the check's duration. This keeps a large state
+ * from using more than a small share of the tool's time.
  */
 const pauseFactor = 50;
-/** An unchanged state is renewed after this time, or on the next heartbeat if the tool is idle. */
+/** How often an unchanged state is renewed. */
 const renewMs = 1_500;
+/**
+ * How often an idle tool renews its state. Renewals are aligned to multiples of this interval, so that they share a
+ * wakeup with other periodic tasks.
+ */
 const idleBeatMs = 2_000;
 /** How often the full state is sent instead of a renewal, because the agent uses it to compare clocks. */
 const fullStateMs = 60_000;
@@ -31,12 +39,13 @@ const reconnectMs = 500;
 const retryMs = 5_000;
 /** After the token is denied, the retry delay doubles up to this limit, because the agent logs every denial. */
 const deniedMsMax = 60_000;
-/** The agent rejects announcements larger than 256 KiB. */
+/** Limits the size of an announcement, with a margin, because the agent rejects those larger than 256 KiB. */
 const bytesMax = 250_000;
 
 /**
- * Adds the tool's name to each request, and announces the tool's state for as long as the agent accepts announcements.
- * The agent advertises this in a response header, so Consul and older agents get no additional requests.
+ * Wraps a requester so that it adds the tool's name to each request and announces the tool's state. Announcements start
+ * only after a response header has shown that the agent supports them, so Consul and older agents get no additional
+ * requests.
  */
 export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Requester {
 	const { name } = tool;
@@ -47,12 +56,16 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 		Host: host,
 		StartedAt: new Date().toISOString(),
 	};
+	// Remove characters that are invalid in a header, and the separator.
 	const header = `${name};${process.pid};${host.replaceAll(/[^!-~]|;/g, "")}`;
 
 	let timer: NodeJS.Timeout | undefined;
 	let unsubscribe: (() => void) | undefined;
+	// The most recently encoded announcement. `rest` is the JSON of everything except the routes.
 	let encoded: { readonly rest: string; readonly routes: unknown; readonly body: string } | undefined;
+	// The last full announcement that the agent accepted.
 	let sent: { readonly body: string; readonly atMs: number; readonly isRenewable: boolean } | undefined;
+	// When the last announcement or renewal was started.
 	let confirmedAtMs = 0;
 	const denials = new Backoff({ firstMs: 2 * reconnectMs, maxMs: deniedMsMax });
 	let version: string | undefined;
@@ -85,24 +98,27 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 		return encoded.body;
 	}
 
+	/** Sends a renewal if the state is unchanged, and otherwise the full announcement. */
 	async function send(body: string, nowMs: number): Promise<void> {
 		const request = { method: "PUT", path: "/v1/disco/announce", timeoutMs };
 		confirmedAtMs = nowMs;
 
 		if (sent?.body === body && sent.isRenewable && nowMs - sent.atMs < fullStateMs) {
-			// A renewal is safe to retry, like a read. An agent that has lost the state rejects it.
+			// A renewal is safe to retry, like a read. If the agent has lost the state, it rejects the renewal, and the full
+			// announcement is sent below.
 			const query = { renew: `${identity.ID}-${Date.parse(identity.StartedAt)}` };
 			const { status } = await requester.request(withClientHeader({ ...request, query, body: "", isRead: true }));
 			if (status === 200) return;
 		}
 
-		// Include the current time, so that the agent can compare this clock with its own.
+		// Append the current time to the JSON object, so that the agent can compare this machine's clock with its own.
 		const timed = `${body.slice(0, -1)},"Clock":${Date.now()}}`;
 		const { headers } = await requester.call(withClientHeader({ ...request, body: timed }));
 		sent = { body, atMs: nowMs, isRenewable: headers["x-disco-renewable"] !== undefined };
 		denials.reset();
 	}
 
+	/** Checks the tool's state, sends it if necessary, and schedules the next check. */
 	async function announce(): Promise<void> {
 		unsubscribe?.();
 		try {
@@ -112,25 +128,30 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 			const body = encode({ ...identity, Version: version, ValidMs: validMs, ...state });
 			const pauseMs = Math.min(Math.max(checkMs, pauseFactor * (performance.now() - startMs)), renewMs);
 
-			// A problem can clear without an event, so a tool with problems is never idle.
+			// An idle tool checks its state less often, and relies on events to wake it. A problem can clear without an
+			// event, so a tool with problems never counts as idle.
 			const isIdle = () => tool.activity?.isIdle === true && state.Ready && !state.Problems?.length;
 			let hadEvent = false;
 			unsubscribe = tool.activity?.onNextEvent(() => {
 				hadEvent = true;
 			});
-			if (body !== sent?.body || startMs - confirmedAtMs >= renewMs || isIdle()) await send(body, startMs);
+
+			const isRenewalDue = startMs - confirmedAtMs >= renewMs;
+			if (body !== sent?.body || isRenewalDue || isIdle()) await send(body, startMs);
 			unsubscribe?.();
 
 			if (hadEvent || !isIdle()) return scheduleAnnouncement(pauseMs);
 			scheduleAnnouncement(untilBeatMs(idleBeatMs, nodeClock));
 			unsubscribe = tool.activity?.onNextEvent(() => scheduleAnnouncement(checkMs));
 		} catch (error) {
-			// The tool works without its announcements, and the verdict reports that they are missing.
+			// Do not report the error: the tool works without its announcements, and `disco status` shows that they are
+			// missing.
 			sent = undefined;
-			// Consul may have replaced the agent, so wait for a response that asks for announcements again.
+			// A 404 means that the agent may have been replaced with Consul. Stop until a response advertises announcements
+			// again.
 			if (isHttpStatus(error, 404)) timer = undefined;
 			else if (isHttpStatus(error, 403)) {
-				// An agent that is starting up may deny a token that it accepts a moment later.
+				// Keep retrying, because an agent that is starting up may deny a token that it accepts a moment later.
 				scheduleAnnouncement(denials.nextMs());
 			} else scheduleAnnouncement(error instanceof HttpStatusError ? retryMs : reconnectMs);
 		}
@@ -151,11 +172,11 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 }
 
 /**
- * Agents up to 0.3.0 drop `Problems`, so a problem is also reported through `Ready` and `Summary`, which they do pass
- * on.
+ * Copies the first problem into `Ready` and `Summary`. Agents up to 0.3.0 drop `Problems` but pass on those two fields,
+ * so the problem stays visible.
  */
 function forOlderAgents(state: ReturnType<AnnouncedTool["state"]>): typeof state {
-	// A crashing container does not stop the registrator from working.
+	// Ignore crashing containers, because they do not stop the registrator from working.
 	const problem = state.Problems?.find(({ Code }) => Code !== "crash-loop" && Code !== "container-crashed");
 	return problem === undefined || !state.Ready ? state : { ...state, Ready: false, Summary: problem.Text };
 }
@@ -183,7 +204,9 @@ function encodeWithinLimit(whole: Announcement): string {
 		if (countFitting(announcement.Routes ?? [], bytesMax) < (whole.Routes?.length ?? 0)) continue;
 
 		const text = JSON.stringify(announcement);
-		if (Buffer.byteLength(text) <= bytesMax || (step === steps.at(-1) && whole.Routes === undefined)) return text;
+		// After the last reduction, only routes can be dropped. Without routes, the text is sent even if it is too large.
+		const cannotShrink = step === steps.at(-1) && whole.Routes === undefined;
+		if (Buffer.byteLength(text) <= bytesMax || cannotShrink) return text;
 	}
 
 	const { Routes: routes = [], ...rest } = announcement;

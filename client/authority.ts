@@ -39,8 +39,8 @@ export interface ServiceCertificate {
 export interface AuthorityClient {
 	roots(options?: ReadOptions): Promise<ReadResult<AuthorityRoots>>;
 	/**
-	 * Returns a certificate for a service, with its private key. The agent renews it halfway through its lifetime; with
-	 * `index`, the call waits for the new one.
+	 * Returns a certificate for a service, with its private key. The agent renews the certificate halfway through its
+	 * lifetime. With `index`, the call waits for the renewed certificate.
 	 */
 	serviceCertificate(service: string, options?: ReadOptions): Promise<ReadResult<ServiceCertificate>>;
 }

@@ -38,7 +38,8 @@ export interface ChangesOptions extends Partial<WatchOptions> {
  * yields the current state and then each new one, until you leave the loop or abort `signal`. With disco, the changes
  * arrive over a single stream; with Consul, the client uses blocking queries.
  *
- * The loop keeps reconnecting unless `onError` decides otherwise, and throws errors that a retry cannot fix.
+ * After a failure, the loop reconnects, or throws if a retry cannot fix the error. `onError` can override that
+ * decision.
  */
 export interface Changes {
 	/** Follows the instances of a service with their checks. */
@@ -108,14 +109,17 @@ interface ChangeSource<T> {
 	readonly parse: (text: string, path: string) => T;
 }
 
+/** The state that is carried over from one stream to the next when reconnecting. */
 interface StreamState {
+	// The ID of the last event, from which a new stream resumes. Empty before the first event.
 	index: string;
+	// The number of consecutive failures, which determines the retry delay.
 	failures: number;
 	/** The raw data that was last yielded. */
 	data: string | undefined;
 }
 
-/** The agent sends a comment at least every 30 s, so a stream that stays silent for this long is broken. */
+/** The agent sends a keep-alive comment at least every 30 s, so a stream that stays silent for this long is broken. */
 const silenceMsMax = 90_000;
 
 /**
@@ -134,7 +138,8 @@ async function* followChanges<T>(
 
 	while (!signal.aborted) {
 		try {
-			if ((yield* streamChanges(requester, source, loop, state)) === "no stream") {
+			const outcome = yield* streamChanges(requester, source, loop, state);
+			if (outcome === "no stream") {
 				yield* pollChanges(requester, source, loop);
 				return;
 			}
@@ -151,8 +156,8 @@ async function* followChanges<T>(
 }
 
 /**
- * Yields the changes from one stream. Returns "no stream" if the agent does not support streams. Throws when the stream
- * ends.
+ * Yields the changes from one stream. Returns "no stream" if the agent does not support streams. Otherwise it always
+ * ends by throwing, even if the stream was closed cleanly, so that the caller reconnects after a delay.
  */
 async function* streamChanges<T>(
 	requester: Requester,
@@ -177,6 +182,7 @@ async function* streamChanges<T>(
 		const openedAtMs = options.clock.monotonicMs();
 
 		try {
+			// A 404 is not an error: an agent without streams returns it for a missing key.
 			if (response.status >= 400 && response.status !== 404) throw await streamError(requester, path, response);
 			if (!/^text\/event-stream\b/.test(response.headers["content-type"] ?? "")) return "no stream";
 			for await (const { event, id, data } of parseServerSentEvents(response.body)) {
@@ -189,7 +195,7 @@ async function* streamChanges<T>(
 				state.failures = 0;
 				state.index = id;
 
-				// The index also advances for changes that do not affect this result.
+				// Skip unchanged data, because the index also advances for changes that do not affect this result.
 				if (data === state.data) continue;
 				state.data = data;
 				const value = parse(data, path);
@@ -198,13 +204,15 @@ async function* streamChanges<T>(
 		} finally {
 			response.cancel();
 
-			// Do not let the backoff grow just because a proxy cuts off idle streams.
+			// A stream that stayed open for a while counts as a success, so that the retry delay does not grow just because a
+			// proxy cuts off idle streams.
 			const hasLasted = options.clock.monotonicMs() - openedAtMs >= quietMsMin;
 			if (response.status === 200 && hasLasted) state.failures = 0;
 		}
 
 		throw new DiscoError("STREAM_ENDED", `the stream for ${path} ended`, { retryable: true });
 	} catch (thrown) {
+		// If the caller did not abort the stream, the silence timer did.
 		if (streamAbort.signal.aborted && options.signal?.aborted !== true) {
 			throw new DiscoError("STREAM_SILENT", `the stream for ${path} stopped sending data`, {
 				cause: thrown,
@@ -218,6 +226,7 @@ async function* streamChanges<T>(
 	}
 }
 
+/** Yields changes by using blocking queries. A 404 (a missing key) counts as an empty list. */
 async function* pollChanges<T>(
 	requester: Requester,
 	{ path, query, parse }: ChangeSource<T>,

@@ -11,7 +11,10 @@ import type {
 } from "../lib/api/index.ts";
 import { type CallOptions, type Requester, v1 } from "./http/request.ts";
 
-/** `/v1/disco` (disco only): the programs that use the registry. */
+/**
+ * `/v1/disco` (disco only): the programs that use the registry, such as balancers, registrators and templates. Those
+ * that announce their state are called tools.
+ */
 export interface ConsumersClient {
 	/** Lists the programs that depend on a service, a node, a key, or a key prefix. */
 	of(
@@ -23,16 +26,19 @@ export interface ConsumersClient {
 		options?: CallOptions,
 	): Promise<readonly Consumer[]>;
 	/**
-	 * Lists the tools whose announcements are valid, and the balancers and registrators that have recently stopped
+	 * Lists the tools whose announcements have not expired, and the balancers and registrators that have recently stopped
 	 * reporting.
 	 */
 	tools(options?: CallOptions): Promise<readonly Tool[]>;
 	/**
-	 * Lists the most recent changes to a service, newest first, with the time that each step took until programs picked
-	 * them up.
+	 * Lists the most recent changes to a service, newest first. Each trace shows how long every step took, from the
+	 * change until programs picked it up.
 	 */
 	traces(service: string, options?: CallOptions & { readonly limit?: number }): Promise<readonly Trace[]>;
-	/** Reports the state of a tool. Call it again within the announcement's `ValidMs` (default: 30 seconds). */
+	/**
+	 * Reports the state of a tool. The report expires unless you call this again within the announcement's `ValidMs`
+	 * (default: 30 seconds).
+	 */
 	announce(announcement: Announcement, options?: CallOptions): Promise<void>;
 	/** Lists the failed and rejected requests of all balancers. `RequestLogQuestion` describes the options. */
 	requests(
@@ -46,7 +52,10 @@ export interface ConsumersClient {
 	): Promise<RequestLog>;
 	/** Reads the traffic of the given routes or services from all balancers. The default view is `counts`. */
 	traffic(question: Partial<TrafficQuestion>, options?: CallOptions): Promise<TrafficReport>;
-	/** Sends a balancer's response to a caller of `requests`, and then waits a few seconds for the next query. */
+	/**
+	 * Used by balancers to serve `requests` through long polling. It sends the balancer's response to the previous query,
+	 * and waits a few seconds for the next query. Returns null if none arrives.
+	 */
 	balancerTurn(turn: BalancerTurn, options?: CallOptions): Promise<BalancerQuestion | null>;
 }
 

@@ -8,7 +8,8 @@ const proxyStatuses = [408, 502, 503, 504, 524];
 
 /**
  * Returns whether a proxy may have cut off a blocking query because it was idle. The caller then retries the read
- * without blocking, which shows whether the agent has really failed.
+ * without blocking, which shows whether the agent has really failed. `index` is the index that the query waited on; 0
+ * means that it was not a blocking query.
  */
 export function mayBeCutOff(error: unknown, index: number, elapsedMs: number): boolean {
 	if (index === 0 || elapsedMs < quietMsMin) return false;

@@ -45,7 +45,7 @@ test("a token file has priority over a token", () => {
 
 test("errors name the variable", () => {
 	expect(() => clientOptionsFromEnvironment({ CONSUL_HTTP_SSL: "maybe" })).toThrow(
-		'environment variable CONSUL_HTTP_SSL: "maybe" is not true or false',
+		'environment variable CONSUL_HTTP_SSL: invalid value "maybe"; expected true or false',
 	);
 	expect(() => clientOptionsFromEnvironment({ DISCO_HTTP_TOKEN_FILE: "/no/such" })).toThrow(
 		/^DISCO_HTTP_TOKEN_FILE \/no\/such cannot be read/,

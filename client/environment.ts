@@ -10,10 +10,10 @@ import { readTokenFile, validateToken } from "./token.ts";
  * with the prefix `DISCO_` take precedence. Empty variables are ignored, and a token file takes precedence over a
  * token.
  *
- * With HTTPS, the client also trusts the agents of the cluster in the user's profile (`disco cluster init`).
+ * With HTTPS, the client also trusts the cluster CA that `disco cluster init` saved in the user's profile.
  *
- * With `followsTokenFile`, the result contains the path of the token file (`tokenFile`) instead of its token. This is
- * meant for long-running programs.
+ * With `followsTokenFile`, the result contains the path of the token file (`tokenFile`) instead of its token, so that a
+ * long-running program picks up a new token.
  *
  * Errors: `TOKEN_FILE_UNREADABLE`, `TOKEN_INVALID`, `ENVIRONMENT_INVALID`, `PROFILE_INVALID`.
  */
@@ -23,7 +23,8 @@ export function clientOptionsFromEnvironment(
 ): ClientOptions {
 	const variable = (name: string) => {
 		for (const full of [`DISCO_${name}`, `CONSUL_${name}`]) {
-			// If a shell read the value from a file with Windows line endings, it ends with a carriage return.
+			// Strip line breaks, because a value that a shell read from a file with Windows line endings ends with a carriage
+			// return.
 			const value = env[full]?.replace(/[\r\n]+$/, "");
 			if (value !== undefined && value !== "") return { name: full, value };
 		}
@@ -82,7 +83,10 @@ function tokenFromFile(file: Variable | undefined): string | undefined {
 function requireBool(name: string, text: string): boolean {
 	const value = parseBool(text);
 	if (value === undefined) {
-		throw new DiscoError("ENVIRONMENT_INVALID", `environment variable ${name}: "${text}" is not true or false`);
+		throw new DiscoError(
+			"ENVIRONMENT_INVALID",
+			`environment variable ${name}: invalid value "${text}"; expected true or false`,
+		);
 	}
 	return value;
 }

@@ -11,14 +11,9 @@ export class HttpStatusError extends DiscoError {
 	constructor(status: number, body: string, what: string) {
 		const excerpt = body.trim().slice(0, 1000);
 		const advice = status === 403 ? refusalAdvice(excerpt) : "";
+		const reason = excerpt === "" ? (STATUS_CODES[status] ?? "no reason given") : excerpt.replaceAll("\n", " ");
 
-		super(
-			"HTTP_STATUS",
-			`${what}: ${excerpt === "" ? (STATUS_CODES[status] ?? "no reason given") : excerpt.replaceAll("\n", " ")}${advice}`,
-			{
-				retryable: status >= 500 || status === 429,
-			},
-		);
+		super("HTTP_STATUS", `${what}: ${reason}${advice}`, { retryable: status >= 500 || status === 429 });
 		this.status = status;
 		this.body = excerpt;
 	}
@@ -97,7 +92,7 @@ const unreachableReasons: Readonly<Record<string, string>> = {
 	ENOTFOUND: "no such host; check the address",
 	EAI_AGAIN: "the hostname cannot be resolved at the moment",
 	ENOENT: "no such socket; is the agent running?",
-	EACCES: "no permission to connect to it",
+	EACCES: "no permission to connect",
 	ECONNRESET: "the connection was closed before a response arrived",
 	EPIPE: "the connection was closed before a response arrived",
 	EHOSTUNREACH: "no route to host",
@@ -110,6 +105,7 @@ export function transportError(thrown: unknown, address: string): DiscoError {
 	if (thrown instanceof DiscoError) return thrown;
 
 	const code = errorCode(thrown) ?? "";
+	// OpenSSL reports "wrong version number" when it receives plain HTTP instead of a TLS handshake.
 	if (code === "EPROTO" && errorMessage(thrown).includes("wrong version number")) {
 		return new DiscoError("TLS_FAILED", `the agent at ${address} speaks HTTP, not HTTPS; use http://`, {
 			cause: thrown,
@@ -130,6 +126,7 @@ export function transportError(thrown: unknown, address: string): DiscoError {
 		);
 	}
 
+	// Codes that begin with `HPE_` come from Node's HTTP parser.
 	if (code.startsWith("HPE_")) {
 		return new DiscoError("ANSWER_INVALID", `${address} does not speak HTTP (${code}); check the scheme and port`, {
 			cause: thrown,

@@ -27,8 +27,8 @@ const exactIndexesMax = 1_024;
 
 export function createEventClient(requester: Requester): EventClient {
 	/**
-	 * Maps the rounded index that the caller got back to the exact one. Event indexes use all 64 bits, but a JavaScript
-	 * number holds only 53.
+	 * Maps each rounded index that was returned to the caller to its exact value, so that a blocking query can send the
+	 * exact index. Event indexes use all 64 bits, but a JavaScript number holds only 53.
 	 */
 	const exactIndexes = new BoundedMap<number, string>({ entriesMax: exactIndexesMax });
 

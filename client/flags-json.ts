@@ -4,8 +4,10 @@ import { parseJson } from "./http/read.ts";
 /**
  * Parses JSON without rounding the `Flags` of KV entries: they become numbers up to 2^53, and bigints above that.
  *
- * Inside a JSON string every quote is escaped with a backslash, so an unescaped `"Flags":` is always the field. Error:
- * `ANSWER_INVALID`.
+ * Flags with 16 or more digits are wrapped in quotes before parsing, and converted afterwards. This cannot corrupt a
+ * string, because every quote inside a JSON string is escaped, so an unescaped `"Flags":` is always the field.
+ *
+ * Error: `ANSWER_INVALID`.
  */
 export function parseWithFlags<T>(text: string, path: string): T {
 	if (!/"Flags":\s*\d{16}/.test(text)) return parseJson<T>(text, path);

@@ -16,7 +16,9 @@ export interface HealthClient {
 	/** Lists the checks of all instances of a service. */
 	checks(service: string, options?: ReadOptions): Promise<ReadResult<readonly HealthCheck[]>>;
 	service(name: string, options?: HealthServiceOptions): Promise<ReadResult<readonly ServiceEntry[]>>;
-	/** disco only: lists the instances of up to 64 services, in the order of their names. Never waits for a change. */
+	/**
+	 * disco only: lists the instances of up to 64 services, in the same order as `names`. This is never a blocking query.
+	 */
 	services(
 		names: readonly string[],
 		options?: CallOptions & Pick<HealthServiceOptions, "consistency" | "passing">,
@@ -40,7 +42,10 @@ export function createHealthClient(requester: Requester): HealthClient {
 	};
 }
 
-/** Sends `passing=1` instead of `passing`, like Consul's clients, because some proxies match this text. */
+/**
+ * Builds the query for listing instances. Like Consul's clients, it sends `passing=1` and not a bare `passing`, because
+ * some proxies look for exactly that text.
+ */
 function instancesQuery({ tags, passing }: HealthServiceOptions) {
 	return { tag: tags, passing: passing === true ? 1 : undefined };
 }

@@ -26,7 +26,8 @@ type ClientFlagValues = { readonly [Name in keyof typeof clientFlags]?: string }
 
 /**
  * Runs `use` with a client, and closes the client afterwards. The client is configured from the environment and the
- * command-line options, which take precedence.
+ * command-line options, which take precedence. `use` also receives the options to pass to reads, which reflect
+ * `-stale`.
  */
 export async function withClient<Result>(
 	values: ClientFlagValues,
@@ -80,7 +81,7 @@ function withToken(environment: ClientOptions, values: ClientFlagValues): Client
 	if (tokenFile === undefined)
 		return values.token === undefined ? environment : { ...environment, token: values.token };
 
-	// Read the file once now, so that any error mentions the option.
+	// The client reads the file itself later. Read it once now, so that an error mentions the option's name.
 	readTokenFile(tokenFile, "-token-file");
 	const { token: _, ...others } = environment;
 	return { ...others, tokenFile };

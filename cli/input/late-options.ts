@@ -2,13 +2,14 @@ import { existsSync } from "node:fs";
 import { type FlagSpecs, type ParsedFlags, parseFlags } from "../../lib/options/flags.ts";
 
 /**
- * Describes the arguments of a command that accepts arguments starting with a dash. A function returns whether all
- * words from the first argument onward are valid arguments. `command` means that those words are another program's
- * command line, with its own options.
+ * Tells the parser when words that start with a dash are arguments and not options.
+ *
+ * A function receives all words from the first argument onward, and returns true if they are all valid arguments.
+ * `"command"` means that those words are always arguments, because they are another program's command line.
  */
 export type LiteralArguments = "command" | ((words: readonly string[]) => boolean);
 
-/** For commands whose arguments are files. */
+/** For commands whose arguments are files: the words count as arguments if they all name existing files. */
 export const existingFiles: LiteralArguments = (words) => words.every((path) => existsSync(path));
 
 /**
@@ -20,11 +21,12 @@ export function parseCommandLine<const Specs extends FlagSpecs>(
 	{ flags, literal }: { readonly flags: Specs; readonly literal?: LiteralArguments },
 	warn: (text: string) => void,
 ): ParsedFlags<Specs> {
+	// This parse accepts options only before the first argument.
 	const early = parseFlags(args, flags);
 	if (literal === "command") return early;
 	if (literal?.(early.rest) !== true) return parseFlags(args, flags, { anywhere: true });
 
-	// Only the name is printed, because the value may be a token.
+	// Warn if an argument looks like one of the command's options. Print only its name, because its value may be a token.
 	const name = early.rest
 		.map((word) => /^--?([^=]+)/.exec(word)?.[1] ?? "")
 		.find((each) => Object.hasOwn(flags, each) || each === "h" || each === "help");

@@ -31,17 +31,15 @@ export function fittedColumns(
 	}
 
 	const text = columns(visibleRows);
-	return width === undefined || fits(text, width)
-		? text
-		: formatBlocks(
-				rows.map((row) => row.map(oneLine)),
-				width,
-			);
+	if (width === undefined || fits(text, width)) return text;
+
+	const singleLineRows = rows.map((row) => row.map(oneLine));
+	return formatBlocks(singleLineRows, width);
 }
 
 /**
- * A column that may be truncated to as few as `min` characters. Names keep their end, because that is where they
- * usually differ.
+ * A column that may be truncated to as few as `min` characters. `keeps` is the part of a cell that remains. Use `end`
+ * for names, because that is where they usually differ.
  */
 interface Clip {
 	readonly title: string;
@@ -61,8 +59,11 @@ export function clippedLines(
 	const titles = given[0] ?? [];
 
 	for (const { title, min, keeps } of clips) {
-		const widths = titles.map((_, at) => rows.reduce((most, row) => Math.max(most, row[at]?.length ?? 0), 0));
-		const excess = widths.reduce((sum, each) => sum + each + 2, -2) - width;
+		const widths = titles.map((_, at) => rows.reduce((widest, row) => Math.max(widest, row[at]?.length ?? 0), 0));
+		// Every column except the last is followed by two spaces.
+		const tableWidth = widths.reduce((sum, each) => sum + each + 2, -2);
+		const excess = tableWidth - width;
+
 		const at = titles.indexOf(title);
 		const max = Math.max(min, (widths[at] ?? 0) - excess);
 		const clip = (cell: string) => (keeps === "end" ? `…${cell.slice(1 - max)}` : `${cell.slice(0, max - 1)}…`);

@@ -27,11 +27,12 @@ const groups: readonly {
 
 const nameWidth = 15;
 
-/** Returns the text of `disco help`: the main commands in groups, or all of them. */
+/** Returns the text of `disco help`: the main commands in groups, or every command if `showsAll` is set. */
 export function formatHelpOverview(
 	commands: Readonly<Record<string, { readonly summary: string }>>,
 	all: boolean,
 ): string {
+	// `cluster init` is a subcommand, so it is not in `commands`.
 	const known: typeof commands = { ...commands, "cluster init": { summary: "Create a secure cluster" } };
 	const blocks = groups.flatMap(({ title, main, more }) => {
 		const lines = (all ? [...main, ...more] : main).map(

@@ -7,7 +7,10 @@ export interface Progress {
 
 const redrawIntervalMs = 200;
 
-/** Shows a running count of `what` on stderr, out of `total` if that is known. */
+/**
+ * Shows a running count on stderr, followed by `label`, as in `12 of 40 (30 %) keys written`. The total is shown only
+ * if it is known.
+ */
 export function createProgress(what: string, total?: number, terminal: ProgressTerminal = process.stderr): Progress {
 	const startedMs = performance.now();
 	let done = 0;
@@ -23,6 +26,7 @@ export function createProgress(what: string, total?: number, terminal: ProgressT
 			drawnAtMs = nowMs;
 			isShown = true;
 			const share = total === undefined ? "" : ` of ${total} (${Math.floor((done / Math.max(1, total)) * 100)} %)`;
+			// `\r` returns to the start of the line, and `ESC [K` erases the rest of it.
 			terminal.write(`\r${done}${share} ${what}\u001b[K`);
 		},
 

@@ -1,6 +1,6 @@
 import { nearest } from "../../lib/text/nearest.ts";
 
-/** Maps commands that users guess, or know from other programs, to the right ones. */
+/** Maps commands that users might guess, or know from other programs, to the matching disco commands. */
 const synonyms: Readonly<Record<string, string>> = {
 	"disco config": "disco validate",
 	"disco delete": "disco kv delete",
@@ -59,7 +59,10 @@ const unsupportedCommands: Readonly<Record<string, string>> = {
 	"disco peering": `${noMeshReason}; datacenters are connected with disco join -wan`,
 };
 
-/** Returns the suggestion for an unknown command, or undefined if no command has a similar name. */
+/**
+ * Returns the suggestion for an unknown command, or undefined if no command has a similar name. `path` is the parent
+ * command, such as `disco kv`, and `known` lists its subcommands.
+ */
 export function suggestCommand(path: string, name: string, known: readonly string[]): string | undefined {
 	const typed = `${path} ${name.toLowerCase()}`;
 	const reason = Object.hasOwn(unsupportedCommands, typed) ? unsupportedCommands[typed] : undefined;
@@ -68,7 +71,8 @@ export function suggestCommand(path: string, name: string, known: readonly strin
 	const synonym = Object.hasOwn(synonyms, typed) ? synonyms[typed] : undefined;
 	if (synonym !== undefined) return `did you mean "${synonym}"?`;
 
-	const similar =
-		nearest(name.toLowerCase(), known) ?? known.find((each) => name.length > 2 && each.startsWith(name.toLowerCase()));
+	const lowercaseName = name.toLowerCase();
+	const isAbbreviatedAs = (command: string) => name.length > 2 && command.startsWith(lowercaseName);
+	const similar = nearest(lowercaseName, known) ?? known.find(isAbbreviatedAs);
 	return similar === undefined ? undefined : `did you mean "${path} ${similar}"?`;
 }

@@ -6,8 +6,8 @@ import { oneLine } from "./columns.ts";
 const idsMax = 5;
 
 /**
- * Returns the error for an unknown service ID. It lists the registered IDs, because users often know only the name of a
- * service.
+ * Returns the error for an unknown service ID. It lists the registered IDs, because users often pass a service's name
+ * instead of its ID.
  */
 export async function unknownServiceError(client: Client, id: string): Promise<DiscoError> {
 	const registered = Object.values(await client.agent.services());
@@ -15,10 +15,11 @@ export async function unknownServiceError(client: Client, id: string): Promise<D
 	const ids = (named.length > 0 ? named : registered).map(({ ID }) => ID);
 
 	const idList = `${ids.slice(0, idsMax).join(", ")}${ids.length > idsMax ? " ..." : ""}`;
+	const otherIds = ids.length === 0 ? "" : `; this agent has ${idList}`;
 	const hint =
 		named.length > 0
 			? `service ${id} is registered here as ${idList}`
-			: `services belong to the agent where they were registered${ids.length === 0 ? "" : `; this agent has ${idList}`}`;
+			: `services belong to the agent where they were registered${otherIds}`;
 
 	return new DiscoError(
 		"SERVICE_UNKNOWN",
@@ -36,8 +37,8 @@ function suggestService(typed: string, names: readonly string[]): string | undef
 }
 
 /**
- * Returns the message for a name that is not in the catalog, with a similar name if there is one. Returns undefined if
- * the service exists. `otherwise` is the advice if no name is similar.
+ * Returns the error message for a service name that is not in the catalog, or undefined if the service exists. The
+ * message suggests a similar name, or else ends with `fallbackAdvice`.
  */
 export async function describeMissingService(
 	client: Client,
@@ -48,6 +49,6 @@ export async function describeMissingService(
 	const names = Object.keys(value);
 	if (names.some((each) => each.toLowerCase() === name.toLowerCase())) return undefined;
 
-	const advice = suggestService(name, names) ?? otherwise ?? "disco services lists them all";
+	const advice = suggestService(name, names) ?? otherwise ?? "run disco services to list them all";
 	return `no service "${oneLine(name)}" is ${filteredByAcls ? "visible to this token" : "registered"}; ${advice}`;
 }

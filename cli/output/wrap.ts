@@ -1,13 +1,13 @@
 const widthDefault = 80;
 
-/** Returns the width of the terminal, or 80 if the output is not a terminal. */
+/** Returns the width of the terminal (at least 40), or 80 if the output is not a terminal. */
 export function outputWidth(io: { readonly columns?: number | undefined }): number {
 	return Math.max(40, io.columns ?? widthDefault);
 }
 
 /**
  * Wraps text into lines of at most `width` characters, each starting with `indent`. Lines that start with three spaces
- * are meant to be pasted, and are not wrapped.
+ * contain commands for the user to paste, so they are not wrapped.
  */
 export function wrapText(text: string, { indent, width }: { readonly indent: string; readonly width: number }): string {
 	const lines: string[] = [];

@@ -47,7 +47,7 @@ describe("commands of newer versions of Consul", () => {
 	it("refuses an unknown part of a file name", async () => {
 		const { exitCode, stderr } = await run(["snapshot", "save", "-append-filename=time", "x.snap"]);
 		expect(exitCode).toBe(1);
-		expect(stderr).toMatch(/"time" is not version, dc, node or status/);
+		expect(stderr).toMatch(/invalid value "time"; expected version, dc, node or status/);
 	});
 
 	it("snapshot restore can be undone", async () => {

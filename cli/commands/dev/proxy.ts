@@ -18,7 +18,10 @@ export type DevProxy = ReturnType<typeof createProxy>;
  */
 const restartDelay = { firstMs: 500, maxMs: 10_000 };
 
-/** Runs `disco-template balancer`, and reports the events in its log. Without HAProxy, it only renders the file. */
+/**
+ * Runs `disco-template balancer`, and reports the events in its log. If HAProxy is not installed, the balancer only
+ * renders the configuration file.
+ */
 export function createProxy(options: DevOptions, dataDir: string, guard: Guard, journal: Journal) {
 	const file = join(options.dir, "haproxy.cfg");
 	const address = hostPort(options.address, options.proxyPort);
@@ -31,12 +34,15 @@ export function createProxy(options: DevOptions, dataDir: string, guard: Guard, 
 		...[`-consul-addr=${hostPort(options.address, options.httpPort)}`, "-log-level=info", `-no-commands=${!installed}`],
 		...(options.template === undefined ? [] : [`-source=${options.template}`]),
 	];
+	// The default service receives requests for an IP address or localhost. DISCO_COMPAT is cleared, so that the balancer
+	// does not inherit the user's value.
 	const env = { HAPROXY_BIND: address, HAPROXY_DEFAULT_SERVICE: "api", DISCO_COMPAT: "" };
 
 	const config = () => (existsSync(file) ? readFileSync(file, "utf8") : "");
 	const stopping = new AbortController();
 	let child: Child | undefined;
 	let isRunning = false;
+	// The first error since HAProxy last started or reloaded, or an empty string. The web UI shows it.
 	let problem = "";
 
 	function onLine(line: string): void {
@@ -53,16 +59,17 @@ export function createProxy(options: DevOptions, dataDir: string, guard: Guard, 
 		}
 	}
 
+	/** Runs the balancer until it exits, and returns a message that describes the exit. */
 	async function runOnce(): Promise<string> {
 		child = startChild({ command: process.execPath, args, env, guard, onLine });
-		const ended = `the balancer exited (${(await child?.ended) ?? "it could not be started"})`;
-		[isRunning, problem] = [false, problem || ended];
-		return ended;
+		const exitMessage = `the balancer exited (${(await child?.ended) ?? "it could not be started"})`;
+		[isRunning, problem] = [false, problem || exitMessage];
+		return exitMessage;
 	}
 
 	function run(): Promise<void> {
-		const onFailure = (ended: string, delayMs: number) =>
-			journal.report("note", `${ended}; restarting in ${delayMs / 1000} s`);
+		const onFailure = (exitMessage: string, delayMs: number) =>
+			journal.report("note", `${exitMessage}; restarting in ${delayMs / 1000} s`);
 		const backoff = new Backoff(restartDelay);
 		return keepRunning({ run: runOnce, onFailure, backoff, stableMs: restartDelay.maxMs }, nodeClock, stopping.signal);
 	}
@@ -94,9 +101,9 @@ function haproxyVersion(program: string): string {
 	return /version (\d[\d.]*)/i.exec(result.stdout)?.[1] ?? "unknown";
 }
 
-/** Returns a text such as `2 servers for api, web`. */
-function summarizeConfig(config: string): string {
-	const serverCount = config.match(/^\s+server /gm)?.length ?? 0;
-	const services = config.match(/(?<=^backend )\S+(?=_backend\s*$)/gm)?.join(", ") ?? "no service";
+/** Summarizes an HAProxy configuration, for example as `2 servers for api, web`. */
+function summarizeConfig(text: string): string {
+	const serverCount = text.match(/^\s+server /gm)?.length ?? 0;
+	const services = text.match(/(?<=^backend )\S+(?=_backend\s*$)/gm)?.join(", ") ?? "no service";
 	return `${serverCount} servers for ${services}`;
 }

@@ -18,12 +18,13 @@ import type { DevOptions } from "./options.ts";
 import { createProxy, type DevProxy } from "./proxy.ts";
 import { waitForProxy } from "./wait-for-proxy.ts";
 
+/** Stops one program, or releases one resource. */
 type Closer = () => Promise<void> | void;
 
 /**
  * Starts all programs, prints their events, and stops them on SIGINT or SIGTERM. Returns the exit code. If a step
- * fails, for example because of a busy port or a missing program, it stops the programs that were already started and
- * throws the error.
+ * fails, for example because of a busy port or a missing program, this function stops the programs that were already
+ * started and throws the error.
  */
 export async function runDev(options: DevOptions, io: CommandIo): Promise<number> {
 	const closers: Closer[] = [];
@@ -32,6 +33,7 @@ export async function runDev(options: DevOptions, io: CommandIo): Promise<number
 
 	try {
 		const started = start(options, io, closers, stop.signal);
+		// The race throws if startup fails. Otherwise, keep running until a signal arrives.
 		await Promise.race([started, signalled]);
 		await signalled;
 
@@ -41,12 +43,14 @@ export async function runDev(options: DevOptions, io: CommandIo): Promise<number
 		await Promise.allSettled([started]);
 		return 0;
 	} finally {
+		// Clean up in the reverse order of startup.
 		for (let closer = closers.pop(); closer !== undefined; closer = closers.pop()) {
 			await Promise.resolve(closer()).catch((error: unknown) => io.stderr(`${errorMessage(error)}\n`));
 		}
 	}
 }
 
+/** Starts the agent, the sample instances and the balancer. Each step adds its cleanup function to `closers`. */
 async function start(options: DevOptions, io: CommandIo, closers: Closer[], stopped: AbortSignal): Promise<void> {
 	const startedAtMs = nodeClock.monotonicMs();
 	const journal = createJournal(io);
@@ -94,6 +98,7 @@ async function start(options: DevOptions, io: CommandIo, closers: Closer[], stop
 	io.stdout(formatWelcome(options, proxy, instances, journal, nodeClock.monotonicMs() - startedAtMs));
 }
 
+/** Starts an agent inside this process. `devStatus` supplies the state of the other programs to the web UI. */
 async function startDevAgent(options: DevOptions, io: CommandIo, devStatus: () => unknown) {
 	const args = [
 		"-dev",
@@ -124,10 +129,13 @@ async function requireFreePort({ address, proxyPort }: DevOptions): Promise<void
 		server.listen(proxyPort, address);
 		await once(server, "listening");
 	} catch (error) {
-		const reason = errorCode(error) === "EADDRINUSE" ? "is in use by another process" : errorMessage(error);
+		const problem =
+			errorCode(error) === "EADDRINUSE"
+				? "is in use by another process; stop it, or choose"
+				: `cannot be used (${errorMessage(error)}); choose`;
 		throw new DiscoError(
 			"ADDRESS_IN_USE",
-			`HAProxy's address ${address}:${proxyPort} ${reason}; stop it, or choose another port with -proxy-port`,
+			`HAProxy's address ${address}:${proxyPort} ${problem} another port with -proxy-port`,
 		);
 	}
 
@@ -145,8 +153,8 @@ function formatWelcome(
 	const host = hostInUrl(options.address);
 	const [first] = instances.status();
 	const dig = `dig @${options.address} -p ${options.dnsPort}`;
-	const envPrefix =
-		options.httpPort === 8500 && options.address === "127.0.0.1" ? "" : `DISCO_HTTP_ADDR=${host}:${options.httpPort} `;
+	const usesDefaultAddress = options.httpPort === 8500 && options.address === "127.0.0.1";
+	const envPrefix = usesDefaultAddress ? "" : `DISCO_HTTP_ADDR=${host}:${options.httpPort} `;
 	// After `npm start` in a clone, the programs are not on the PATH.
 	const program = process.argv[1] === resolve("dist/disco.js") ? "node dist/disco.js" : "disco";
 
@@ -196,13 +204,14 @@ function untilSignal(env: CommandIo["env"]): Promise<void> {
 	return new Promise((resolve) => {
 		untilFatalSignals().signal.addEventListener("abort", () => resolve());
 
-		// npm runs this program in a shell that exits on SIGTERM without forwarding the signal.
+		// npm runs this program in a shell that exits on SIGTERM without forwarding the signal. Under npm, a change of the
+		// parent process therefore counts as a signal too.
 		if (env["npm_lifecycle_event"] === undefined) return;
 		const parent = process.ppid;
 		const parentCheck = setInterval(() => {
 			if (process.ppid !== parent) resolve();
 		}, parentCheckMs);
-		// If the start fails, this timer must not keep the process alive.
+		// If startup fails, this timer must not keep the process alive.
 		parentCheck.unref();
 	});
 }

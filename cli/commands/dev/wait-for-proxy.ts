@@ -3,13 +3,16 @@ import { pause } from "../../../lib/env/index.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 import type { DevOptions } from "./options.ts";
 
-/** How long to wait for HAProxy at startup. A custom `-template` may never serve this address. */
+/**
+ * How long to wait for HAProxy at startup. The wait is limited because, with a custom `-template`, HAProxy may never
+ * serve the sample service.
+ */
 const waitMsMax = 10_000;
 const pauseMs = 50;
 
 /**
- * Waits until HAProxy serves the sample service, so that its URL works by the time it is printed. Returns false if it
- * gives up.
+ * Waits until HAProxy serves the sample service, so that its URL works by the time it is printed. Returns false on a
+ * timeout, or if `stopped` is aborted.
  */
 export async function waitForProxy({ address, proxyPort }: DevOptions, stopped: AbortSignal): Promise<boolean> {
 	const endMs = nodeClock.monotonicMs() + waitMsMax;

@@ -5,9 +5,11 @@ import { errorMessage } from "../../../lib/errors.ts";
 import { findBalancers, mergeRoutes } from "../../../lib/routes/index.ts";
 import { fallbackOnFailure } from "../fallback-on-failure.ts";
 
-/** Collects the things that could not be read, so that they are reported as unknown. */
+/** Collects the information that could not be read, so that the report lists it as unknown instead of healthy. */
 export class Gaps {
+	/** Requests that failed. */
 	readonly unanswered: FailedRequest[] = [];
+	/** Descriptions of things that cannot be checked from this machine or with this token. They are not failures. */
 	readonly unchecked: string[] = [];
 
 	/** Returns an error handler for a request. The handler records the failure and returns `fallback`. */
@@ -26,23 +28,29 @@ interface ReadOptions {
 }
 
 /**
- * Reads the health of the datacenter's services. If the catalog cannot be read, `unhealthy` falls back to the checks of
- * the queried agent.
+ * Reads the health of the datacenter's services, the tools that report to it (such as balancers), and their routes. If
+ * the datacenter's checks cannot be read, `unhealthy` is taken from `agentChecks`, the checks of the queried agent.
  */
 export async function readCatalog(
 	client: Client,
-	{ own, read, gaps }: { readonly own: readonly AgentCheck[]; readonly read: ReadOptions; readonly gaps: Gaps },
+	{
+		agentChecks,
+		read,
+		gaps,
+	}: { readonly agentChecks: readonly AgentCheck[]; readonly read: ReadOptions; readonly gaps: Gaps },
 ): Promise<Pick<Facts, "unhealthy" | "summaries" | "tools" | "balancers" | "knowsAllTools" | "routes" | "isFiltered">> {
 	const [checks, services, tools] = await Promise.all([
 		Promise.all([client.health.state("critical", read), client.health.state("warning", read)]).catch(
 			(error: unknown) => {
+				// The caller reports a rejected token as a problem of its own.
 				if (isHttpStatus(error, 403)) throw error;
 				return gaps.note("services-unknown", "the checks of the datacenter", undefined)(error);
 			},
 		),
 		client.summaries.briefServices(read).catch(gaps.note("services-unknown", "the list of services", undefined)),
 		readTools(client, read).catch((error: unknown) => {
-			// Consul, and agents that run with `-compat`, have no balancers.
+			// A 404 leaves nothing unchecked: it comes from Consul or from an agent that runs with `-compat`, and those have
+			// no balancers.
 			if (!isHttpStatus(error, 404)) gaps.unchecked.push("routes");
 			return fallbackOnFailure(undefined)(error);
 		}),
@@ -51,7 +59,7 @@ export async function readCatalog(
 
 	const balancers = findBalancers(tools?.value ?? []);
 	return {
-		unhealthy: checks?.flatMap(({ value }) => value) ?? own.filter(({ Status }) => Status !== "passing"),
+		unhealthy: checks?.flatMap(({ value }) => value) ?? agentChecks.filter(({ Status }) => Status !== "passing"),
 		summaries: checks === undefined ? undefined : services?.value,
 		tools: tools?.value ?? [],
 		balancers,

@@ -3,19 +3,26 @@ import type { AgentMember } from "../../../lib/api/index.ts";
 import type { ClockFact } from "../../../lib/api/verdict/facts.ts";
 import { mapConcurrently } from "./map-concurrently.ts";
 
-const responseMsMax = 1_000;
-/** Limits the number of servers whose clocks are read. Reading more would not help. */
+const requestTimeoutMs = 1_000;
+/** The gossip status of a member that is alive. */
+const aliveStatus = 1;
+/** Limits the number of servers whose clocks are read. */
 const serversMax = 9;
 
 /**
- * Returns how far a response's `Date` header is ahead of this machine's clock, in milliseconds. The header has a
- * resolution of one second, so a smaller difference counts as 0.
+ * Returns how far a response's `Date` header is ahead of this machine's clock, in milliseconds. The result is negative
+ * if the header is behind, and undefined if it is missing or invalid.
+ *
+ * The header was written at some point between `sentAtMs` and `receivedAtMs`, and is rounded down to a full second.
+ * Only the part of the difference that this cannot explain is counted.
  */
 export function clockAhead(date: string | undefined, sentAtMs: number, receivedAtMs: number): number | undefined {
-	const theirsMs = Date.parse(date ?? "");
-	if (Number.isNaN(theirsMs)) return undefined;
-	if (theirsMs > receivedAtMs) return theirsMs - receivedAtMs;
-	return theirsMs + 1_000 < sentAtMs ? theirsMs + 1_000 - sentAtMs : 0;
+	const remoteMs = Date.parse(date ?? "");
+	if (Number.isNaN(remoteMs)) return undefined;
+	if (remoteMs > receivedAtMs) return remoteMs - receivedAtMs;
+
+	const latestRemoteMs = remoteMs + 1_000;
+	return latestRemoteMs < sentAtMs ? latestRemoteMs - sentAtMs : 0;
 }
 
 /**
@@ -32,15 +39,15 @@ export async function readServerClocks(
 	if (port === undefined) return [];
 
 	const others = members.filter(
-		({ Name, Tags, Status }) => Tags["role"] === "consul" && Status === 1 && Name !== self.Member.Name,
+		({ Name, Tags, Status }) => Tags["role"] === "consul" && Status === aliveStatus && Name !== self.Member.Name,
 	);
 	const found = await mapConcurrently(
 		others.slice(0, serversMax),
 		async ({ Name, Addr }): Promise<ClockFact | undefined> => {
 			const client = createClient({
 				address: `http://${Addr.includes(":") ? `[${Addr}]` : Addr}:${port}`,
-				connectTimeoutMs: responseMsMax,
-				timeoutMs: responseMsMax,
+				connectTimeoutMs: requestTimeoutMs,
+				timeoutMs: requestTimeoutMs,
 				idleConnectionMs: 0,
 			});
 

@@ -7,12 +7,12 @@ export const serviceCodes: readonly ProblemCode[] = ["service-down", "service-de
 export interface Finding {
 	readonly code: string;
 	/**
-	 * `critical`: clients are affected, or data is at risk. `warning`: it may become critical, or something has no
-	 * effect.
+	 * `critical`: clients are affected, or data is at risk.
+	 * `warning`: the problem may become critical, or something that was configured has no effect.
 	 */
 	readonly severity: "critical" | "warning";
 	readonly text: string;
-	/** May span several lines. */
+	/** The next step for the user. It may span several lines. */
 	readonly advice: string;
 }
 
@@ -30,17 +30,18 @@ export function formatProblemCode(code: ProblemCode): string {
 }
 
 /**
- * Converts a problem to a finding. All route problems share one code, because scripts written for older versions expect
- * that.
+ * Converts a problem to a finding. All route problems get the code `ROUTE_PROBLEM`, because scripts written for older
+ * versions expect that code.
  */
 export function toFinding({ Code, Severity, Text, Advice = "" }: Problem): Finding {
 	const code = routeCodes.includes(Code) ? "ROUTE_PROBLEM" : formatProblemCode(Code);
-	return (Severity === "failure" ? critical : warning)(code, Text, Advice);
+	const createFinding = Severity === "failure" ? critical : warning;
+	return createFinding(code, Text, Advice);
 }
 
 /**
- * Returns the problems as findings. Each failing check has its own finding, so the problems that summarize a service
- * are omitted.
+ * Returns the problems as findings. Problems that summarize a service's health are omitted, because each of its failing
+ * checks already has its own finding.
  */
 export function listFindings({ Problems }: Verdict): readonly Finding[] {
 	return Problems.filter(({ Code }) => !serviceCodes.includes(Code)).map(toFinding);

@@ -26,32 +26,43 @@ import { findPortConflict } from "./taken-port.ts";
 
 export interface GatherOptions {
 	readonly nowMs: () => number;
-	/** `host:port` of the machine's resolver, which should forward the domain to the agent. */
+	/**
+	 * The `host:port` of the machine's DNS resolver, which should forward queries for the cluster's domain to the agent.
+	 */
 	readonly resolver: string | undefined;
 	/** Certificate files to check. */
 	readonly certificates: readonly string[];
-	/** Whether to also read every node in the catalog, and to test DNS and the services' ports. */
+	/**
+	 * Whether to run the slower checks too: the catalog's nodes, the servers' clocks, the gossip keys, DNS and the
+	 * services' ports.
+	 */
 	readonly isThorough: boolean;
 }
 
 /** The timeout for each request. */
 const responseMsMax = 5_000;
+/** The gossip status of a member that is alive. */
+const aliveStatus = 1;
 
 /**
- * Collects the facts and evaluates them. It uses only the HTTP API, so that it also works with Consul and older agents.
+ * Collects facts about the agent and its cluster, and evaluates them to find problems. The agent is queried only
+ * through its HTTP API, so this also works with Consul and older agents.
  */
 export async function gatherVerdict(client: Client, options: GatherOptions): Promise<Verdict> {
 	try {
 		return buildVerdict(await gather(client, options), options.nowMs());
 	} catch (error) {
-		const found = classifyError(error);
-		if (found === undefined) throw error;
+		const failure = classifyError(error);
+		if (failure === undefined) throw error;
 
-		const taken = found.code === "agent-unreachable" ? await findPortConflict(client.address) : undefined;
-		return verdictWithoutFacts(taken === undefined ? found : { code: "port-taken", text: taken }, options.nowMs());
+		// The agent may have failed to start because another program uses one of its ports.
+		const conflict = failure.code === "agent-unreachable" ? await findPortConflict(client.address) : undefined;
+		const cause: NoFacts = conflict === undefined ? failure : { code: "port-taken", text: conflict };
+		return verdictWithoutFacts(cause, options.nowMs());
 	}
 }
 
+/** Returns the problem that kept the facts from being collected, or undefined if the error is unexpected. */
 function classifyError(error: unknown): NoFacts | undefined {
 	const text = errorMessage(error);
 	if (error instanceof HttpStatusError) {
@@ -94,36 +105,39 @@ async function gather(client: Client, options: GatherOptions): Promise<Facts> {
 	const own = selfFacts(self);
 	const { dataDir, domain } = own;
 	const runningHere = dataDir === "" ? undefined : await inspectProcess(dataDir);
-	const read = { ...limit, ...(leader === "" ? { consistency: "stale" as const } : {}) };
+	const hasLeader = leader !== "";
+	// Without a leader, only stale reads work.
+	const read = { ...limit, ...(hasLeader ? {} : { consistency: "stale" as const }) };
 	const isEncrypted = self.Stats?.["serf_lan"]?.["encrypted"] === "true";
 
 	const gaps = new Gaps();
 	const [servers, lostServers, catalog, clocks, certificates, keyrings] = await Promise.all([
-		readServers(client, members, { hasLeader: leader !== "", ...limit }).catch(toFailure),
-		leader === "" ? { error: "the cluster has no leader" } : readLostServers(client, limit).catch(toFailure),
-		readCatalog(client, { own: checks, read, gaps }),
+		readServers(client, members, { hasLeader, ...limit }).catch(toFailure),
+		hasLeader ? readLostServers(client, limit).catch(toFailure) : { error: "the cluster has no leader" },
+		readCatalog(client, { agentChecks: checks, read, gaps }),
 		options.isThorough ? readServerClocks(client, members, self, options.nowMs) : [],
 		readServedCertificates(client, self, members, gaps),
-		options.isThorough && isEncrypted && leader !== "" ? keyringsIfAllowed(client, gaps) : [],
+		options.isThorough && isEncrypted && hasLeader ? keyringsIfAllowed(client, gaps) : [],
 	]);
 
 	const nodes =
-		leader === "" || !options.isThorough
-			? []
-			: await readNodes(client, limit).catch(gaps.note("nodes-unknown", "the nodes of the catalog", []));
+		hasLeader && options.isThorough
+			? await readNodes(client, limit).catch(gaps.note("nodes-unknown", "the nodes of the catalog", []))
+			: [];
 
-	if (options.isThorough)
-		gaps.unchecked.push(
-			...uncheckedHere(self, { members, clocks, isHere: dataDir === "" || runningHere !== undefined }),
-		);
+	if (options.isThorough) {
+		const canInspectAgent = dataDir === "" || runningHere !== undefined;
+		gaps.unchecked.push(...uncheckedHere(self, { members, clocks, canInspectAgent }));
+	}
 
 	const stats = self.Stats ?? {};
-	// Responses to requests without a token do not say that entries are missing, but every catalog contains the `consul`
-	// service.
+	// Responses to requests without a token do not say that ACLs have filtered out entries. Every catalog contains the
+	// `consul` service, so its absence reveals the filtering. The same goes for the agent's entry in its own member list.
 	const isConsulServiceHidden =
 		stats["consul"]?.["acl"] === "enabled" &&
-		leader !== "" &&
+		hasLeader &&
 		catalog.summaries?.some(({ Name }) => Name === "consul") === false;
+	const isAgentHidden = !members.some(({ Name }) => Name === self.Member.Name);
 
 	return {
 		...own,
@@ -142,7 +156,7 @@ async function gather(client: Client, options: GatherOptions): Promise<Facts> {
 		services,
 		checks,
 		...catalog,
-		isFiltered: catalog.isFiltered || !members.some(({ Name }) => Name === self.Member.Name) || isConsulServiceHidden,
+		isFiltered: catalog.isFiltered || isAgentHidden || isConsulServiceHidden,
 		unanswered: gaps.unanswered,
 		unchecked: gaps.unchecked,
 		closedPorts: options.isThorough ? await findClosedPorts(services, self.Member.Addr) : [],
@@ -153,7 +167,10 @@ async function gather(client: Client, options: GatherOptions): Promise<Facts> {
 	};
 }
 
-/** Reads the gossip keys if the token is allowed to. The tokens that a machine receives when it joins are not. */
+/**
+ * Reads the gossip keys, or records them as unchecked if the token lacks the permission. The tokens that a machine
+ * receives when it joins the cluster do not have it.
+ */
 function keyringsIfAllowed(client: Client, gaps: Gaps): Promise<Facts["keyrings"]> {
 	return gatherKeyrings(client, { timeoutMs: responseMsMax }).catch((error: unknown) => {
 		if (!isHttpStatus(error, 403)) return gaps.note("gossip-keys-unknown", "the gossip keys of the members", [])(error);
@@ -165,15 +182,17 @@ function keyringsIfAllowed(client: Client, gaps: Gaps): Promise<Facts["keyrings"
 /** Returns the things that `disco doctor` can check only on other machines. */
 function uncheckedHere(
 	self: AgentSelf,
-	{ members, clocks, isHere }: Pick<Facts, "members" | "clocks"> & { readonly isHere: boolean },
+	{ members, clocks, canInspectAgent }: Pick<Facts, "members" | "clocks"> & { readonly canInspectAgent: boolean },
 ): readonly string[] {
-	const read = new Set([self.Member.Name, ...clocks.map(({ name }) => name)]);
+	const checkedNodes = new Set([self.Member.Name, ...clocks.map(({ name }) => name)]);
 	const unread = members
-		.filter(({ Name, Tags, Status }) => Tags["role"] === "consul" && Status === 1 && !read.has(Name))
+		.filter(({ Name, Tags, Status }) => Tags["role"] === "consul" && Status === aliveStatus && !checkedNodes.has(Name))
 		.map(({ Name }) => Name);
 
 	return [
-		...(isHere ? [] : ["the agent's data directory and open files; run disco doctor on its machine, as its user"]),
+		...(canInspectAgent
+			? []
+			: ["the agent's data directory and open files; run disco doctor on its machine, as its user"]),
 		...(unread.length === 0 ? [] : [`the clocks of ${unread.join(", ")}; run disco doctor there`]),
 		...(self.Config.Server ? [] : ["how often the leader changes; run disco doctor on a server"]),
 	];
@@ -185,8 +204,9 @@ function toFailure(error: unknown): { readonly error: string } {
 }
 
 /**
- * Returns the leader's address. An agent that cannot reach a server returns 500, which counts as no leader. Later
- * requests show whether it really is an agent.
+ * Returns the leader's address (empty if there is no leader) and the response's `Date` header. An agent that cannot
+ * reach a server returns 500, which counts as having no leader. Any other program could return 500 too, but the
+ * requests that follow would detect that.
  */
 async function readLeader(
 	client: Client,
@@ -215,6 +235,10 @@ function parseLeader(body: Buffer): string {
 	);
 }
 
+/**
+ * Looks up the agent's node name through the agent's DNS server (only if `isThorough`), and through `resolver` if one
+ * is specified.
+ */
 async function gatherDns(
 	client: Client,
 	self: AgentSelf,
@@ -223,12 +247,12 @@ async function gatherDns(
 ): Promise<Pick<Facts, "dns" | "resolver">> {
 	const [address] = toStrings(self.DebugConfig?.["DNSAddrs"]).filter((each) => each.startsWith("udp://"));
 	const name = `${self.Config.NodeName}.node.${domain}`;
+	const shouldQueryAgent = address !== undefined && isThorough;
 
 	return {
-		dns:
-			address === undefined || !isThorough
-				? undefined
-				: await queryDns(reachableAddress(address.replace("udp://", ""), client.address), name),
+		dns: shouldQueryAgent
+			? await queryDns(reachableAddress(address.replace("udp://", ""), client.address), name)
+			: undefined,
 		resolver: resolver === undefined ? undefined : { address: resolver, answer: await queryDns(resolver, name) },
 	};
 }
@@ -267,7 +291,7 @@ async function readServedCertificates(
 		return certificate;
 	});
 
-	// A client agent has no port that presents the certificate that it uses to connect to the servers.
+	// A client agent does not present its RPC certificate on any port, so that certificate is read through the HTTP API.
 	const clientCertificates = self.Config.Server
 		? []
 		: await readOwnCertificates(client, self.Config.NodeName, rpc.length > 0 ? gaps : undefined);
@@ -275,8 +299,8 @@ async function readServedCertificates(
 }
 
 /**
- * Reads the certificate that an agent presents to servers. Consul's agents do not report it, which is recorded in
- * `gaps` if the servers use TLS.
+ * Reads the certificate that a client agent presents to servers. If the agent does not report it (Consul's agents do
+ * not), it is recorded as unchecked in `gaps`. The caller passes `gaps` only if the servers use TLS.
  */
 async function readOwnCertificates(client: Client, node: string, gaps?: Gaps): Promise<readonly CertificateFact[]> {
 	const source = `the certificate that ${node} presents to servers`;
@@ -307,16 +331,16 @@ function withoutBrackets(host: string): string {
  * tags are left out.
  */
 async function findClosedPorts(services: readonly AgentService[], nodeAddress: string): Promise<readonly string[]> {
-	const tcp = services.filter(
-		({ ID, Port, Service, Tags }) =>
-			Port > 0 && Service !== "consul" && !/\budp\b/i.test(ID) && !(Tags ?? []).some((tag) => /^udp$/i.test(tag)),
-	);
-	const tried = await mapConcurrently(tcp, async ({ ID, Address, Port }) =>
+	const isUdp = ({ ID, Tags }: AgentService) => /\budp\b/i.test(ID) || (Tags ?? []).some((tag) => /^udp$/i.test(tag));
+	const tcpServices = services.filter((each) => each.Port > 0 && each.Service !== "consul" && !isUdp(each));
+
+	const closedIds = await mapConcurrently(tcpServices, async ({ ID, Address, Port }) =>
 		(await isOpen(Address || nodeAddress, Port)) ? undefined : ID,
 	);
-	return tried.filter((id) => id !== undefined);
+	return closedIds.filter((id) => id !== undefined);
 }
 
+/** Reads every node in the catalog, with its services. */
 async function readNodes(client: Client, limit: { readonly timeoutMs: number }): Promise<readonly NodeFact[]> {
 	const nodes = (await client.catalog.nodes(limit)).value;
 	const checks = (await client.health.state("any", limit)).value;

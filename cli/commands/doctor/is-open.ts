@@ -2,7 +2,10 @@ import { connect } from "node:net";
 
 const connectMsMax = 2_000;
 
-/** Returns false if a TCP connection is refused. Returns true on a timeout, because the host may just be far away. */
+/**
+ * Returns false only if a TCP connection is refused. A timeout or any other error returns true, because it does not
+ * prove that the port is closed.
+ */
 export function isOpen(host: string, port: number): Promise<boolean> {
 	return new Promise((resolve) => {
 		const socket = connect({ host, port });

@@ -2,7 +2,10 @@ import { Resolver } from "node:dns/promises";
 import type { DnsLookupResult } from "../../../lib/api/verdict/facts.ts";
 import { errorCode } from "../../../lib/errors.ts";
 
-/** Queries the DNS server at `host:port` for the address of a name. */
+/**
+ * Queries the DNS server at `host:port` for the IPv4 address of a name. Returns `found` if the name resolves, `unknown`
+ * if the server responds without an address, and `silent` if it does not respond.
+ */
 export async function queryDns(server: string, name: string): Promise<DnsLookupResult> {
 	const resolver = new Resolver({ timeout: 1_000, tries: 2 });
 	resolver.setServers([server]);
@@ -12,8 +15,7 @@ export async function queryDns(server: string, name: string): Promise<DnsLookupR
 		return "found";
 	} catch (error) {
 		const code = errorCode(error);
-		return code === "ENOTFOUND" || code === "ENODATA" || code === "EREFUSED" || code === "ESERVFAIL"
-			? "unknown"
-			: "silent";
+		const didRespond = code === "ENOTFOUND" || code === "ENODATA" || code === "EREFUSED" || code === "ESERVFAIL";
+		return didRespond ? "unknown" : "silent";
 	}
 }

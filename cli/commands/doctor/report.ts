@@ -20,7 +20,7 @@ export function formatFindings(found: readonly Finding[], width: number): string
 			if (isNewBlock) text += "\n";
 			text += wrapText(`${code}: ${oneLine(description)}`, { indent: "", width });
 
-			// Consecutive findings with the same advice print it only once.
+			// Consecutive findings with the same advice print it only once, after the last of them.
 			const next = found[index + 1];
 			const isRepeated = next?.code === code && next.advice === advice && count < shownPerCodeMax;
 			isNewBlock = !isRepeated;

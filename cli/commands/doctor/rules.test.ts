@@ -326,7 +326,7 @@ it("prints the verdict first, and one line for each service that is not healthy"
 			"DOWN      web        0/2      12 min  500 Internal Server Error long long long …",
 			"degraded  api        5/8      12 min  connection refused; some lost with s3",
 			"degraded  cart       3/3      12 min  1 warning: 429 Too Many Requests",
-			"disco services NAME prints the whole cause",
+			"run disco services NAME to see the full cause",
 			"Losing s3 also degrades mailer.",
 			"",
 			"blog.test: no certificate (for 0 s)",

@@ -5,8 +5,8 @@ import type { KeyringFact, ServerFact } from "../../../lib/api/verdict/facts.ts"
 import { fallbackOnFailure } from "../fallback-on-failure.ts";
 
 /**
- * Reads the Raft servers. Without a leader, the queried server responds from its own log, which shows whether the
- * quorum was lost. Fails if no server can be queried.
+ * Reads the Raft servers. Without a leader, it makes a stale read, so that the queried server responds from its own
+ * log. That list shows whether the quorum was lost. Fails if no server can be queried.
  */
 export async function readServers(
 	client: Client,
@@ -21,7 +21,10 @@ export async function readServers(
 	return serverFacts(configuration.Servers, health?.Servers ?? [], members);
 }
 
-/** Reads the failed servers that autopilot removed. Consul and older versions of disco list none. */
+/**
+ * Reads the failed servers that Autopilot has removed from the Raft configuration. Consul and older versions of disco
+ * do not track them, so the list is then empty.
+ */
 export async function readLostServers(
 	client: Client,
 	limit: { readonly timeoutMs: number },

@@ -1,10 +1,11 @@
 import { networkInterfaces } from "node:os";
 import { hasListener } from "./listeners.ts";
 
+const gossipPort = 8301;
+
 /**
  * The default ports of an agent. The HTTP port is not listed, because it refused our connection and is therefore free.
  */
-const gossipPort = 8301;
 const ports = [
 	{ port: 8600, protocol: "udp", use: "DNS (ports.dns)" },
 	{ port: 8600, protocol: "tcp", use: "DNS (ports.dns)" },
@@ -22,7 +23,7 @@ export async function findPortConflict(httpAddress: string): Promise<string | un
 	const address = host === "localhost" ? "127.0.0.1" : host;
 
 	// If the gossip port is in use, an agent is running or starting on this machine, with its HTTP API at another
-	// address.
+	// address. The other ports then belong to that agent, so they are not a conflict.
 	if (await hasListener(undefined, gossipPort, "tcp")) return undefined;
 
 	for (const { port, protocol, use } of ports) {

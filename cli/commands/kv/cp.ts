@@ -15,19 +15,23 @@ const flags = {
 	...clientFlags,
 } as const;
 
-export const kvCp = copyCommand("cp", "Copy a key, or everything below a prefix, with its flags.", false);
+export const kvCp = copyCommand("cp", "Copy a key, or everything below a prefix, with its flags.", { move: false });
 export const kvMv = copyCommand(
 	"mv",
 	"Rename a key, or everything below a prefix. A single key is renamed atomically.",
-	true,
+	{
+		move: true,
+	},
 );
 
-function copyCommand(name: string, about: string, move: boolean): Command {
+/** Creates `kv cp` or `kv mv`. They differ only in whether the source keys are deleted. */
+function copyCommand(name: string, about: string, { move }: { readonly move: boolean }): Command {
 	return simpleCommand({
 		usage: "[options] FROM TO",
 		about: `${about} An existing key is overwritten only with -force.`,
 		examples: [`disco kv ${name} app/old app/new`, `disco kv ${name} -recurse staging/ production/`],
 		flags,
+		// TO may begin with a dash, so up to two words count as arguments and not as options.
 		literal: (words) => words.length <= 2,
 		async run({ values, rest }, io) {
 			requireArguments(rest, 2, 2, "FROM and TO");
@@ -43,7 +47,7 @@ function copyCommand(name: string, about: string, move: boolean): Command {
 				const pairs = recurse ? (await client.kv.list(from)).value : await readSingleKey(client, from);
 				if (pairs.length === 0) {
 					const hasMore = !recurse && (await client.kv.keys(from, { separator: "/" })).value.length > 0;
-					const hint = hasMore ? `; -recurse ${move ? "renames" : "copies"} the keys that begin with it` : "";
+					const hint = hasMore ? `; use -recurse to ${move ? "rename" : "copy"} the keys with this prefix` : "";
 					throw new DiscoError("KV_NOT_FOUND", recurse ? `no key begins with ${from}` : `no key ${from} exists${hint}`);
 				}
 
@@ -52,8 +56,8 @@ function copyCommand(name: string, about: string, move: boolean): Command {
 					return 0;
 				}
 
-				// A copy takes up to two operations per key, and a move three. All operations for one key must be in the same
-				// transaction.
+				// Otherwise, write the keys in a series of transactions. A copy takes up to two operations per key, and a move
+				// three. All operations for one key must be in the same transaction.
 				const batchSize = Math.floor(operationsMax / (move ? 3 : 2));
 				for (let start = 0; start < pairs.length; start += batchSize) {
 					const batch = pairs
@@ -65,7 +69,7 @@ function copyCommand(name: string, about: string, move: boolean): Command {
 					if (!result.committed) {
 						const reasons = [...new Set(result.errors.map(({ What }) => What))].join("; ");
 						const done = start === 0 ? "nothing was written" : `${start} keys were already written`;
-						throw new DiscoError("KV_CONFLICT", `${reasons} (${done}); -force overwrites existing keys`);
+						throw new DiscoError("KV_CONFLICT", `${reasons} (${done}); use -force to overwrite existing keys`);
 					}
 
 					for (const each of batch) io.stdout(doneLine(move, each.pair.Key, each.to));
@@ -77,8 +81,8 @@ function copyCommand(name: string, about: string, move: boolean): Command {
 }
 
 /**
- * Copies all keys atomically. Returns false if the agent cannot do that, because Consul's agents have no such endpoint,
- * and the size of an atomic copy is limited.
+ * Copies all keys below a prefix atomically. Returns false if the agent cannot do that, either because it has no such
+ * endpoint (404, from Consul) or because the data exceeds the size limit for an atomic copy (413).
  */
 async function copyAtomically(
 	client: Client,
@@ -91,12 +95,13 @@ async function copyAtomically(
 ): Promise<boolean> {
 	const options = { recurse: true, move, overwrite: force };
 	try {
+		// Without -force, use a dry run to check that none of the destination keys exists.
 		if (!force) {
 			const { Changed, Equal } = await client.kv.copy(from, to, { ...options, dry: true });
 			const [existing] = [...Changed, ...Equal];
 			if (existing !== undefined) {
 				const reason = `key ${JSON.stringify(existing)} exists`;
-				throw new DiscoError("KV_CONFLICT", `${reason} (nothing was written); -force overwrites existing keys`);
+				throw new DiscoError("KV_CONFLICT", `${reason} (nothing was written); use -force to overwrite existing keys`);
 			}
 		}
 

@@ -3,6 +3,7 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { isCompatible, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
 
+/** Limits how many keys outside the prefix's directory are listed after a recursive delete. */
 const siblingsShownMax = 20;
 
 export const kvDelete = simpleCommand({
@@ -28,9 +29,10 @@ matches "app-old/". It is not an error if no key matches.`,
 
 		const key = rest[0] ?? "";
 		return withClient(values, io, async (client) => {
-			// Consul does not check whether the key exists, and neither does this command with DISCO_COMPAT=1.
-			const found =
-				isCompatible(io) || values.cas === true ? [key] : await findExisting(client, key, values.recurse === true);
+			// Look up the keys first, so that the output can say what was removed. Consul skips this lookup, and so does this
+			// command with DISCO_COMPAT=1. With -cas, the result of the delete is enough.
+			const skipsLookup = isCompatible(io) || values.cas === true;
+			const found = skipsLookup ? [key] : await findExisting(client, key, values.recurse === true);
 
 			const deleted = await client.kv.delete(key, {
 				...(values.recurse === true ? { recurse: true } : {}),
@@ -54,13 +56,16 @@ matches "app-old/". It is not an error if no key matches.`,
 	},
 });
 
-/** Returns the key, or the keys and directories that begin with the prefix. */
+/** Returns the key if it exists or, for a prefix, the keys and directories that begin with the prefix. */
 async function findExisting(client: Client, key: string, isPrefix: boolean): Promise<readonly string[]> {
 	if (isPrefix) return (await client.kv.keys(key, { separator: "/" })).value;
 	return (await client.kv.get(key)).value === undefined ? [] : [key];
 }
 
-/** Describes a recursive delete. If the prefix has no trailing slash, it also lists the siblings that matched. */
+/**
+ * Describes a recursive delete. A prefix without a trailing slash also matches its siblings (`app` matches `app-old/`),
+ * which may surprise the user, so those are listed.
+ */
 function describeRemoval(prefix: string, removed: readonly string[]): string {
 	const own = cleanKey(prefix);
 	const isDirectory = own === "" || own.endsWith("/");

@@ -28,6 +28,7 @@ The exit code is 0 if they are equal and 1 if they differ. Lines begin with - (o
 		...serverFlags,
 		...clientFlags,
 	},
+	// TO may begin with a dash, so up to two words count as arguments and not as options.
 	literal: (words) => words.length <= 2,
 	async run({ values, rest }, io) {
 		requireArguments(rest, 2, 2, "FROM and TO");
@@ -41,6 +42,7 @@ The exit code is 0 if they are equal and 1 if they differ. Lines begin with - (o
 				return new Map(value.map(({ Key, Value }) => [Key, Value ?? ""]));
 			};
 
+			// Read the prefixes before the files, because the stored keys help to parse a file.
 			const [storedLeft, storedRight] = [await list(from), await list(to)];
 			const isBase64 = values.base64 === true;
 			const left = storedLeft ?? (await readFileEntries(from.slice(1), { other: to, stored: storedRight, isBase64 }));
@@ -113,6 +115,7 @@ interface FileOptions {
 	readonly isBase64: boolean;
 }
 
+/** Reads the keys and values from a file that contains the output of a kv command or of the API. */
 async function readFileEntries(path: string, { other, stored, isBase64 }: FileOptions): Promise<Entries> {
 	const bytes = await readBytes(path, { maxBytes: exportBytesMax }).catch((error: unknown) => {
 		if (errorCode(error) === "FILE_TOO_LARGE") throw error;
@@ -144,7 +147,7 @@ async function readFileEntries(path: string, { other, stored, isBase64 }: FileOp
 
 /**
  * Decodes a file. `kv get -recurse` also prints binary values, so a file that is not UTF-8 is decoded as Latin-1 to
- * preserve its bytes.
+ * preserve its bytes. JSON is an exception: it never contains raw binary data, so it must be valid text.
  */
 function decodeFile(bytes: Buffer, path: string): { readonly text: string; readonly encoding: "utf8" | "latin1" } {
 	try {

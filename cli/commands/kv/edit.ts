@@ -32,6 +32,7 @@ no other client changed it in the meantime.`,
 			// Name the file after the key, because editors choose the syntax highlighting by file name.
 			const file = join(dir, key.replace(/^.*\//, "").replace(/[^\w.-]/g, "_") || "value");
 
+			// The temporary file may be deleted only if it contains no unsaved changes.
 			let isDone = false;
 			try {
 				await writeFile(file, before, { mode: 0o600 });
@@ -52,7 +53,8 @@ no other client changed it in the meantime.`,
 				io.stdout(`Written: ${key}\n`);
 				return 0;
 			} catch (error) {
-				// Keep text that could not be written, because the user may have put a lot of work into it.
+				// Keep the file if it has changes that could not be written, because the user may have put a lot of work into
+				// them.
 				isDone = isDone || (await readBytes(file).catch(() => before)).equals(before);
 				if (!isDone) io.stderr(`Your changes are saved in ${file}\n`);
 				throw error;
@@ -66,7 +68,7 @@ no other client changed it in the meantime.`,
 /** The exit code of a shell that cannot find its command. */
 const commandNotFound = 127;
 
-/** Runs the editor. The variable may contain options, so a shell parses it. */
+/** Runs the editor through a shell, because VISUAL and EDITOR may contain options, as in `code --wait`. */
 async function runEditor(editor: string, file: string): Promise<void> {
 	const child = spawn("/bin/sh", ["-c", `${editor} "$1"`, "sh", file], { stdio: "inherit" });
 	const [exitCode] = (await once(child, "exit")) as [number | null];

@@ -10,7 +10,7 @@ const fileBytesMax = 1024 * 1024;
 const quotingAdvice = "to keep a dollar sign, put the value in single quotes";
 
 /**
- * Reads the variables of a `.env` file as keys. `given` is the file's path, with or without `@`, or `-` for standard
+ * Reads the variables of a `.env` file as keys. `source` is the file's path, with or without `@`, or `-` for standard
  * input.
  *
  * Errors: `FILE_*`, `ARGUMENT_INVALID`.
@@ -30,8 +30,9 @@ export async function readEnvEntries(given: string, io: CommandIo): Promise<read
 }
 
 /**
- * Parses a `.env` file like Compose, but rejects lines where Compose would drop part of a value. Messages mention only
- * line numbers and keys, because even the name after a dollar sign can be part of a password.
+ * Parses a `.env` file like Docker Compose, but rejects lines where Compose would drop part of a value. Messages
+ * mention only line numbers and keys, and never quote from a value, because even the name after a dollar sign can be
+ * part of a password.
  */
 export function parseVariables(
 	text: string,
@@ -58,11 +59,13 @@ interface Expanded {
 	readonly warning?: string;
 }
 
+/** Handles a line with a name but no `=`, which takes its value from the environment. */
 function inheritValue(value: string | undefined): Expanded {
 	if (value !== undefined) return { value };
 	return { warning: "skipped, because it has no value; use NAME=value, and put quotes around a multi-line value" };
 }
 
+/** Replaces the variables in a value. Fails if part of the value would be lost. */
 function expandValue({ name, line, isLiteral, hasTail }: Assignment, rawValue: string, lookUp: Lookup): Expanded {
 	const invalidValue = (problem: string) =>
 		new DiscoError("ARGUMENT_INVALID", `line ${line}: the value of ${name} ${problem}`);
@@ -70,12 +73,14 @@ function expandValue({ name, line, isLiteral, hasTail }: Assignment, rawValue: s
 		throw invalidValue("continues after its closing quote; use a backslash to escape quotes inside the value");
 	if (isLiteral) return { value: rawValue };
 
-	// Braces show that a variable is intended, but `$word` and `$$` also occur in passwords and password hashes.
+	// `${NAME}` is clearly meant as a variable. `$NAME` and `$$` also occur in passwords and password hashes, so
+	// replacing them causes a warning.
 	let mayBeAccident = rawValue.includes("$$");
 	let lacksVariable = false;
 	const recordingLookUp: Lookup = (variable, reference) => {
 		const found = lookUp(variable);
 		mayBeAccident ||= reference === "bare";
+		// A conditional reference, such as `${NAME:-default}`, handles an unset variable itself.
 		lacksVariable ||= found === undefined && reference !== "conditional";
 		return found;
 	};
@@ -84,11 +89,11 @@ function expandValue({ name, line, isLiteral, hasTail }: Assignment, rawValue: s
 	try {
 		value = interpolate(rawValue, recordingLookUp);
 	} catch {
-		// The original error quotes the value.
+		// Discard the original error, because it quotes the value, which may be a secret.
 		throw invalidValue(`has a variable that is malformed, too long, or required but not set; ${quotingAdvice}`);
 	}
 
-	if (lacksVariable) throw invalidValue(`uses a variable that is not set; set it or, ${quotingAdvice}`);
+	if (lacksVariable) throw invalidValue(`uses a variable that is not set; set the variable or, ${quotingAdvice}`);
 	if (!mayBeAccident) return { value };
 	return { value, warning: `$NAME or $$ in the value of ${name} was replaced; ${quotingAdvice}` };
 }

@@ -10,6 +10,7 @@ export const kvExport = simpleCommand({
 		requireArguments(rest, 0, 1, "at most one PREFIX");
 
 		return withClient(values, io, async (client, read) => {
+			// The JSON is built by hand, because the flags can be a 64-bit bigint, which `JSON.stringify` rejects.
 			const entries = (await client.kv.list(rest[0] ?? "", read)).value.map(
 				(pair) =>
 					`\t{\n\t\t"key": ${JSON.stringify(pair.Key)},\n\t\t"flags": ${pair.Flags},\n\t\t"value": ${JSON.stringify(pair.Value ?? "")}\n\t}`,

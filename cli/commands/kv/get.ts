@@ -26,7 +26,7 @@ export const kvGet = simpleCommand({
 
 		const key = rest[0] ?? "";
 		const printableValue = (pair: KvPair) => (values.base64 === true ? (pair.Value ?? "") : kvBytes(pair));
-		// An empty list may be correct, so the exit code stays 0.
+		// An empty list is not necessarily an error, so this only warns and the exit code stays 0.
 		const warnNoKeys = () => io.stderr(key === "" ? "No keys exist\n" : `No key begins with ${key}\n`);
 
 		return withClient(values, io, async (client, read) => {
@@ -53,7 +53,7 @@ export const kvGet = simpleCommand({
 			const found = (await client.kv.get(key, read)).value;
 			if (found === undefined) {
 				const hasMore = (await client.kv.keys(key, { ...read, separator: "/" })).value.length > 0;
-				io.stderr(`Error: no key ${key} exists${hasMore ? "; -recurse prints the keys that begin with it" : ""}\n`);
+				io.stderr(`Error: no key ${key} exists${hasMore ? "; use -recurse to print the keys with this prefix" : ""}\n`);
 				return 1;
 			}
 
@@ -65,12 +65,15 @@ export const kvGet = simpleCommand({
 	},
 });
 
-/** Writes a value unchanged, because values are bytes and not always text. */
+/** Writes a label, the value's bytes and a newline. The value is not decoded, because it may be binary. */
 function printValue(stdout: (text: string | Uint8Array) => void, label: string, value: string | Uint8Array): void {
 	stdout(Buffer.concat([Buffer.from(label), Buffer.from(value), Buffer.from("\n")]));
 }
 
-/** Formats all fields of a key except the value, which the caller prints in the last column. */
+/**
+ * Formats a table with all fields of a key. The text ends where the value begins, so that the caller can append the
+ * value's bytes. The `|` is a placeholder that marks this position.
+ */
 function formatDetails(pair: KvPair): string {
 	const rows = columns([
 		["CreateIndex", String(pair.CreateIndex)],

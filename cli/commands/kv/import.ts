@@ -44,6 +44,7 @@ With -format env, DATA is a file with NAME=value lines, or -. Quotes, comments a
 				return 0;
 			}
 
+			// Fall back to writing the keys one by one.
 			await precheckRiskyEntries(client, entries);
 			const progress = createProgress("keys written", entries.length);
 
@@ -68,9 +69,11 @@ With -format env, DATA is a file with NAME=value lines, or -. Quotes, comments a
 async function readEntries(given: string, format: string, io: CommandIo): Promise<readonly KvEntry[]> {
 	if (format === "env") return (await import("./env-entries.ts")).readEnvEntries(given, io);
 	if (format !== "json")
-		throw new DiscoError("FLAG_VALUE_INVALID", `option -format: "${format}" is neither json nor env`);
+		throw new DiscoError("FLAG_VALUE_INVALID", `option -format: invalid value "${format}"; expected json or env`);
 
-	if (!/^\s*(?:[[{@]|-$|$)/.test(given) && existsSync(given))
+	// Catch a file name without the `@`. Valid DATA begins with `[`, `{` or `@`, or is `-` or empty.
+	const looksLikeData = /^\s*(?:[[{@]|-$|$)/.test(given);
+	if (!looksLikeData && existsSync(given))
 		throw new DiscoError("ARGUMENT_INVALID", `DATA is the name of a file; use @${given} to read it`);
 
 	const name = given.startsWith("@") ? given.slice(1) : "the data";
@@ -81,8 +84,8 @@ async function readEntries(given: string, format: string, io: CommandIo): Promis
 }
 
 /**
- * Writes all keys atomically. Returns false if that is impossible, because the agent is Consul or the data is too
- * large.
+ * Writes all keys atomically. Returns false if the caller should write them one by one instead: if there are fewer than
+ * two, the agent is Consul, the data is too large, or the agent rejects an entry.
  */
 async function importAtomically(client: Client, entries: readonly KvEntry[]): Promise<boolean> {
 	const sizeBytes = entries.reduce((sum, { value }) => sum + value.length, 0);
@@ -90,8 +93,8 @@ async function importAtomically(client: Client, entries: readonly KvEntry[]): Pr
 
 	const pairs = entries.map(({ key, value, flags }) => ({ Key: key, Value: value.toString("base64"), Flags: flags }));
 	try {
-		// Try a small request first. Consul closes the connection while it receives a large body for an unknown path, so
-		// its error response would be lost.
+		// Check with a small dry run that the endpoint exists. Consul closes the connection while it receives a large body
+		// for an unknown path, so its 404 response to the real request would be lost.
 		const [first] = entries;
 		await client.kv.import([{ Key: first?.key ?? "", Value: "", Flags: 0 }], { overwrite: true, dry: true });
 		await client.kv.import(pairs, { overwrite: true });
@@ -103,11 +106,11 @@ async function importAtomically(client: Client, entries: readonly KvEntry[]): Pr
 	}
 }
 
-/** The agent never writes more keys or bytes than this atomically, so a larger request is not even sent. */
+/** The agent's limits for an atomic import. A larger request would be rejected, so it is not sent. */
 const atomicEntriesMax = 4_096;
 const atomicBytesMax = 2 * 1024 * 1024;
 
-/** An index that no key has, so the agent validates the request but writes nothing. */
+/** An index that no key has. A check-and-set with this index makes the agent validate the request but write nothing. */
 const impossibleIndex = Number.MAX_SAFE_INTEGER;
 
 /**

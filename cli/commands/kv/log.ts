@@ -39,11 +39,14 @@ export const kvLog = simpleCommand({
 	},
 });
 
-/** Explains which keys have a history. */
+/** Tells the user how much history is kept, and how to change that. */
 export const historyAdvice =
 	'agents keep 10 values of each key, unless their kv_history setting overrides that, as in kv_history { "app/" = "20" }';
 
-/** Reads the revisions of a key. Fails with `NOT_SUPPORTED` if the agent keeps no history, like Consul's agents. */
+/**
+ * Reads the revisions of a key. Fails with `NOT_SUPPORTED` if the agent keeps no history, which is the case with
+ * Consul.
+ */
 export async function readKvRevisions(client: Client, key: string): Promise<readonly KvRevision[]> {
 	try {
 		return (await client.kv.history(key)).value;
@@ -53,7 +56,7 @@ export async function readKvRevisions(client: Client, key: string): Promise<read
 	}
 }
 
-/** Adds a column with notes, if there are any. */
+/** Adds a Note column if any revision has a note. `rows` is the header followed by one row for each revision. */
 function withNotes(
 	rows: readonly (readonly string[])[],
 	revisions: readonly KvRevision[],
@@ -63,6 +66,7 @@ function withNotes(
 }
 
 function formatRow({ Index, Time, Author, Deleted, Value }: KvRevision): readonly string[] {
+	// A revision without a recorded time has the Unix epoch.
 	const time = Time.startsWith("1970-") ? "-" : Time;
 	return [String(Index), time, Author || "-", Deleted ? "(deleted)" : previewValue(Value)];
 }

@@ -20,10 +20,12 @@ interface PrintedOptions {
  * `/v1/kv/PREFIX?recurse`, and the text of `kv get -recurse` and `kv get -detailed`. Fails with `KV_EXPORT_INVALID`.
  */
 export function parsePrinted(text: string, options: PrintedOptions): readonly KvEntry[] {
-	const start = text.trimStart();
-	if (start === "") return [];
-	if (isPrintedJson(start)) return start.startsWith("null") ? [] : parseExport(start, options.name);
-	return /^CreateIndex\s+\d+\s*\n/.test(start) ? parseDetailed(start, options) : parseLines(text, options);
+	const trimmed = text.trimStart();
+	if (trimmed === "") return [];
+	if (isPrintedJson(trimmed)) return trimmed.startsWith("null") ? [] : parseExport(trimmed, options.name);
+
+	const isDetailed = /^CreateIndex\s+\d+\s*\n/.test(trimmed);
+	return isDetailed ? parseDetailed(trimmed, options) : parseLines(text, options);
 }
 
 /** Returns whether the output is JSON rather than lines of keys and values. */
@@ -34,8 +36,8 @@ export function isPrintedJson(text: string): boolean {
 const detailedKey = /^(CreateIndex|Flags|Key|LockIndex|ModifyIndex|Partition|Namespace|Session) {2,}(.*)$/;
 
 /**
- * Parses blocks of `Name  value` lines. The value comes last and may have several lines, so a block ends where the next
- * one begins.
+ * Parses the output of `kv get -detailed`: one block of `Field  content` lines for each key. The `Value` field comes
+ * last and may have several lines, so a block ends only where the next `CreateIndex` line begins.
  */
 function parseDetailed(text: string, { name, encoding }: PrintedOptions): readonly KvEntry[] {
 	const blocks = text.replace(/\n$/, "").split(/\n\n(?=CreateIndex +\d+ *\n)/);
@@ -62,13 +64,14 @@ function parseDetailed(text: string, { name, encoding }: PrintedOptions): readon
 	});
 }
 
-/** Returns the column in which the values of a block begin. */
+/** Returns the offset at which the fields' contents begin, based on the first line of a block. */
 function valueColumn(line: string): number {
 	return /^CreateIndex +/.exec(line)?.[0].length ?? 0;
 }
 
 /**
- * Parses `KEY:VALUE` lines, which are sorted by key. A line that cannot begin an entry belongs to the value before it.
+ * Parses the `KEY:VALUE` lines of `kv get -recurse`. A value may span several lines, so a line begins a new entry only
+ * if its key has the prefix and sorts after the previous key. Any other line continues the previous value.
  */
 function parseLines(text: string, { name, prefix, known, encoding }: PrintedOptions): readonly KvEntry[] {
 	const found: { readonly key: string; readonly lines: string[] }[] = [];
@@ -96,17 +99,17 @@ const colonsMax = 32;
 /** Returns the position of the colon that ends the key: the one after the longest known key, or else the first one. */
 function colonAfterKey(line: string, start: number, known: ReadonlySet<string>): number {
 	const first = line.indexOf(":", start);
-	let found = first;
+	let keyEnd = first;
 	for (
 		let position = first, count = 0;
 		position >= 0 && count < colonsMax;
 		position = line.indexOf(":", position + 1), count++
 	)
-		if (known.has(line.slice(0, position))) found = position;
-	return found;
+		if (known.has(line.slice(0, position))) keyEnd = position;
+	return keyEnd;
 }
 
-/** Returns whether `key` sorts after `before` in byte order, which is how keys are listed. */
+/** Returns whether `key` sorts after `previousKey` in byte order, which is how keys are listed. */
 function isAfter(key: string, before: string): boolean {
 	return Buffer.compare(Buffer.from(key), Buffer.from(before)) > 0;
 }

@@ -28,6 +28,7 @@ export const kvPut = simpleCommand({
 		...serverFlags,
 		...clientFlags,
 	},
+	// VALUE may begin with a dash, as in `kv put key -5`, so up to two words count as arguments and not as options.
 	literal: (words) => words.length <= 2,
 	async run({ values, rest }, io) {
 		requireArguments(rest, 1, 2, "KEY and at most one VALUE");
@@ -66,7 +67,10 @@ export const kvPut = simpleCommand({
 	},
 });
 
-/** Rejects `KEY=VALUE`, which would put the value, often a password, into the name of an empty key. */
+/**
+ * Rejects a single `KEY=VALUE` argument. It would create a key with an empty value and the intended value, often a
+ * password, in its name.
+ */
 function rejectAssignment(word: string): void {
 	const [, key] = /^([^=]+)=[^=]/.exec(word) ?? [];
 	if (key === undefined) return;
@@ -90,7 +94,10 @@ function decodeBase64Value(given: Buffer, io: CommandIo): Buffer {
 function parseKeyFlags(text: string): bigint {
 	const value = /^\d{1,20}$/.test(text) ? BigInt(text) : -1n;
 	if (value < 0n || value > 0xffff_ffff_ffff_ffffn) {
-		throw new DiscoError("FLAG_VALUE_INVALID", `option -flags: "${text}" is not a whole number from 0 to 2^64-1`);
+		throw new DiscoError(
+			"FLAG_VALUE_INVALID",
+			`option -flags: invalid value "${text}"; expected an integer from 0 to 2^64-1`,
+		);
 	}
 	return value;
 }

@@ -11,7 +11,7 @@ export const kvRollback = simpleCommand({
 	examples: ["disco kv rollback app/config", "disco kv rollback -index=123 app/config"],
 	flags: {
 		datacenter: { kind: "string", usage: "Datacenter to use (default: the agent's own)", placeholder: "name" },
-		index: { kind: "int", usage: "Index of the value in kv log (default: the newest earlier value)" },
+		index: { kind: "int", usage: "Index of the value to restore, as shown by kv log (default: the previous value)" },
 		...clientFlags,
 	},
 	async run({ values, rest }, io) {
@@ -23,17 +23,20 @@ export const kvRollback = simpleCommand({
 			const currentIndex = current?.ModifyIndex ?? 0;
 			const revisions = await readKvRevisions(client, key);
 
-			// Without an index, find the newest earlier value. Skip deletions, because they have no value.
+			// Without -index, choose the previous value, skipping deletions because they have no value. With -index, choose
+			// the revision that was current at that index, which may be a deletion.
 			const wanted =
 				values.index === undefined
 					? revisions.findLast(({ Index, Deleted }) => Index !== currentIndex && !Deleted)
 					: revisions.findLast(({ Index }) => Index <= (values.index ?? 0));
 			if (wanted === undefined) {
 				const hasEarlier = revisions.some(({ Index }) => Index !== currentIndex);
-				const next = !hasEarlier ? historyAdvice : `disco kv log ${shellWord(key)} lists the stored values`;
-				throw new DiscoError("KV_NOT_FOUND", `no such value of ${key} is stored; ${next}`);
+				const advice = hasEarlier ? `run disco kv log ${shellWord(key)} to list the stored values` : historyAdvice;
+				throw new DiscoError("KV_NOT_FOUND", `the requested value of ${key} is not stored; ${advice}`);
 			}
 
+			// Restoring a deletion means deleting the key, unless it is already gone. Check-and-set detects concurrent
+			// writes.
 			const done = wanted.Deleted
 				? current === undefined || (await client.kv.delete(key, { cas: currentIndex }))
 				: await client.kv.put(key, Buffer.from(wanted.Value ?? "", "base64"), {

@@ -19,6 +19,7 @@ printed. The search is case-insensitive. The exit code is 1 if no key was found.
 		...serverFlags,
 		...clientFlags,
 	},
+	// A search word may begin with a dash, so everything after the first word counts as an argument and not as an option.
 	literal: () => true,
 	async run({ values, rest }, io) {
 		requireArguments(rest, 1, 100, "at least one WORD");
@@ -27,6 +28,7 @@ printed. The search is case-insensitive. The exit code is 1 if no key was found.
 		const found: KvPageEntry[] = [];
 		await withClient(values, io, async (client, read) => {
 			const options = { ...read, search: rest.join(" "), values: values.values === true };
+			// Read page by page. `after` is the cursor, and is null after the last page.
 			for (let after: string | null = ""; after !== null; ) {
 				const page: ReadResult<KvPage> = await client.kv
 					.page(values.prefix ?? "", { ...options, after })
@@ -44,10 +46,11 @@ printed. The search is case-insensitive. The exit code is 1 if no key was found.
 });
 
 function formatEntry({ Name, Line }: KvPageEntry): string {
-	// A value can contain control characters, which the terminal would interpret.
+	// Replace control characters in the value, because the terminal would interpret them.
 	return `${Name}${Line === undefined ? "" : `: ${Line.replace(/\p{Cc}/gu, "\ufffd")}`}\n`;
 }
 
+/** Rethrows an error. A 404 means that the agent has no search endpoint, so it is replaced with an explanation. */
 function explainUnsupported(error: unknown): never {
 	if (!isHttpStatus(error, 404)) throw error;
 	throw new DiscoError("NOT_SUPPORTED", "this agent cannot search keys; list all names with kv get -keys");

@@ -5,8 +5,8 @@ import { clientFlags, withClient } from "../../input/client-flags.ts";
 
 export const kvUndo = simpleCommand({
 	usage: "[options] INDEX",
-	about: `Restore all keys that were written at an index to their previous state, for example after a prefix was copied or deleted. kv log prints the
-index. This is a new write, so it can be undone, too. If any of the keys has been written since, it fails and changes nothing.`,
+	about: `Restore all keys that were written at an index to their previous state, for example after a prefix was copied or deleted. Run kv log to find the
+index. This is a new write, so it can be undone, too. If any of the keys has been written since, the command fails and changes nothing.`,
 	examples: ["disco kv undo 81204", "disco kv undo -dry-run 81204"],
 	flags: {
 		datacenter: { kind: "string", usage: "Datacenter to use (default: the agent's own)", placeholder: "name" },

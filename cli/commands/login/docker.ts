@@ -7,6 +7,7 @@ import type { CommandIo } from "../../command.ts";
 import { writeProfile } from "../profile.ts";
 import { reportLogin, requireReplaceable, tokenKind } from "./profiles.ts";
 
+/** The value of XDG_CONFIG_HOME in the disco-edge image. */
 const configDir = "/data/agent/config";
 const profileFile = `${configDir}/disco/profile.json`;
 const timeoutMs = 30_000;
@@ -19,8 +20,9 @@ interface InspectedContainer {
 }
 
 /**
- * Copies the profile of a disco-edge container into the user's profile. If the container is a server that joined its
- * cluster, it first obtains a management token.
+ * Copies the profile (the saved agent address and token) of a disco-edge container into the user's profile. If the
+ * container's token is not a management token, as on a server that joined an existing cluster, it first runs
+ * `disco login -server` in the container to obtain one.
  */
 export async function loginWithDocker(container: string, io: CommandIo): Promise<number> {
 	await requireEdge(container, io);
@@ -31,6 +33,7 @@ export async function loginWithDocker(container: string, io: CommandIo): Promise
 
 	if (kind !== "management") {
 		await docker(["exec", "--", container, "disco", "login", "-server"], io).catch((error: unknown) => {
+			// A limited token is still worth copying, but a token that the agent rejects is not.
 			if (kind === "unknown") throw error;
 			io.stderr(`Warning: the token cannot manage the cluster or read your keys: ${errorMessage(error)}\n`);
 		});
@@ -41,10 +44,13 @@ export async function loginWithDocker(container: string, io: CommandIo): Promise
 	return 0;
 }
 
+/** Fails unless the container is a running disco-edge whose agent can be reached from this machine. */
 async function requireEdge(container: string, io: CommandIo): Promise<void> {
 	const text = await docker(["container", "inspect", "--format={{json .}}", "--", container], io).catch(
 		(error: unknown) => {
-			if (!/no such/i.test(errorMessage(error)) || /connect/i.test(errorMessage(error))) throw error;
+			// "no such" also occurs in the error for a missing Docker socket, which mentions connecting.
+			const isContainerMissing = /no such/i.test(errorMessage(error)) && !/connect/i.test(errorMessage(error));
+			if (!isContainerMissing) throw error;
 			throw loginError(`no container "${container}" exists; start disco-edge, or specify its name with -container`);
 		},
 	);
@@ -71,7 +77,7 @@ async function awaitProfile(container: string, io: CommandIo) {
 			return { profile, kind: await tokenKind(profile) };
 		} catch (error) {
 			if (nodeClock.monotonicMs() > endMs)
-				throw loginError(`${errorMessage(error)}; docker logs ${container} may show why`);
+				throw loginError(`${errorMessage(error)}; run docker logs ${container} to find the cause`);
 			await pause(retryMs, nodeClock);
 		}
 	}
@@ -82,7 +88,7 @@ async function readContainerProfile(container: string, io: CommandIo): Promise<P
 	try {
 		return JSON.parse(text.trim()) as Profile;
 	} catch {
-		// The parser's message would quote the token.
+		// Discard the parser's error, because its message would quote the token.
 		throw loginError(`${profileFile} in the container is not JSON`);
 	}
 }

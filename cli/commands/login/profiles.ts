@@ -4,7 +4,10 @@ import { createClient, isHttpStatus, type Profile, profilePath, readProfile } fr
 import { DiscoError } from "../../../lib/errors.ts";
 import type { CommandIo } from "../../command.ts";
 
-/** Asks the profile's agent what kind of token the profile has. */
+/**
+ * Queries the profile's agent to classify the profile's token: `management` if it has the global management policy,
+ * `limited` if it is valid but lacks that policy, and `unknown` if the agent rejects it.
+ */
 export async function tokenKind({
 	address,
 	token,
@@ -12,7 +15,8 @@ export async function tokenKind({
 }: Profile): Promise<"management" | "limited" | "unknown"> {
 	const client = createClient({ address, token, tls: { moreAuthorities: authorities }, timeoutMs: 10_000 });
 	try {
-		// A stale read works without a leader, but a server that has just restarted does not know all tokens yet.
+		// Try a stale read first, because it works without a leader. If it fails, retry with a consistent read, because a
+		// server that has just restarted does not know all tokens yet.
 		const { value } = await client.acl
 			.selfToken({ consistency: "stale" })
 			.catch(() => client.acl.selfToken({ consistency: "consistent" }));
@@ -26,8 +30,8 @@ export async function tokenKind({
 }
 
 /**
- * Fails with `PROFILE_UNWRITABLE` if the user has a profile that fails `isOwn`, because it may contain the only copy of
- * a token.
+ * Fails with `PROFILE_UNWRITABLE` if the user already has a profile file, unless `canReplace` accepts that profile. An
+ * unrelated profile must not be overwritten, because it may contain the only copy of a token.
  */
 export function requireReplaceable({ env }: CommandIo, isOwn: (present: Profile) => boolean): void {
 	const path = profilePath(env);
@@ -40,6 +44,7 @@ export function requireReplaceable({ env }: CommandIo, isOwn: (present: Profile)
 	);
 }
 
+/** Prints where the token was saved, and warns about environment variables that would override it. */
 export function reportLogin(io: CommandIo): void {
 	io.stdout(`Logged in. The token is in ${profilePath(io.env)}\n`);
 	for (const variable of ["CONSUL_HTTP_TOKEN", "CONSUL_HTTP_TOKEN_FILE"]) {

@@ -10,6 +10,7 @@ import { defaultDataDir } from "../cluster/agent-arguments.ts";
 import { writeProfile } from "../profile.ts";
 import { reportLogin, requireReplaceable, tokenKind } from "./profiles.ts";
 
+/** The agent's data directory in a disco-edge container. */
 const edgeDataDir = "/data/agent";
 
 /**
@@ -36,10 +37,12 @@ export async function loginAtServer(
 
 	const { node, tokens, authorities } = identity;
 	const present = readProfile(io.env);
+	// The existing profile belongs to this cluster if it trusts one of the cluster's CAs.
 	const clusterProfile = present?.authorities?.some((each) => authorities.includes(each)) ? present : undefined;
 
 	if (clusterProfile === undefined || (await tokenKind(clusterProfile)) !== "management") {
 		const login = `server:${node}`;
+		// Only replace a profile from an earlier login on this server, or one with a token that the agent has stored too.
 		requireReplaceable(
 			io,
 			(profile) => profile.login === login || [tokens.dns, tokens.balancer].includes(profile.token),
@@ -53,6 +56,10 @@ export async function loginAtServer(
 	return 0;
 }
 
+/**
+ * Requests a management token. To prove that the user has write access to the agent's data directory, it creates a file
+ * with a random name there and sends that name to the agent.
+ */
 async function requestToken(dir: string, { address, authorities = [] }: Omit<Profile, "token">): Promise<string> {
 	const client = createClient({ address, tls: { moreAuthorities: authorities } });
 	const proof = randomUUID();

@@ -5,7 +5,7 @@ import { critical, type Finding, warning } from "../doctor/finding.ts";
 import { parseHost, parsePort, type Side } from "./side.ts";
 
 const connectMsMax = 3_000;
-/** Tells a server of Consul or disco that TLS follows on its RPC port. */
+/** The first byte on an RPC connection, which announces a TLS handshake to a Consul or disco server. */
 const tlsFollows = Uint8Array.of(3);
 
 /** The fields of a server's certificate that determine whether other agents trust it. */
@@ -16,7 +16,10 @@ export interface ServerCertificate {
 	readonly validToMs: number;
 }
 
-/** Compares the certificates of the old and the new leader, because the other agents are known to trust the old one. */
+/**
+ * Checks whether the other agents will trust the new leader's certificate, by comparing it with the old leader's, which
+ * they are known to trust. `trustsBoth` is the user's assurance that every agent trusts both the old and the new CA.
+ */
 export async function* certificateObstacles(
 	from: Side,
 	to: Side,
@@ -59,8 +62,8 @@ export function* findTrustProblems(
 	if (missing.length > 0)
 		yield critical(
 			"CERTIFICATE_NAME_MISSING",
-			`the new servers' certificate lacks the name ${missing.map((name) => name.slice("DNS:".length)).join(", ")}, so agents with verify_server_hostname would reject it`,
-			"reissue the new servers' certificates with this name (docs/operate/tls.md)",
+			`the new servers' certificate is not valid for ${missing.map((name) => name.slice("DNS:".length)).join(", ")}, so agents with verify_server_hostname would reject it`,
+			"reissue the new servers' certificates with the missing names (docs/operate/tls.md)",
 		);
 }
 

@@ -4,12 +4,15 @@ import { DiscoError } from "../../../lib/errors.ts";
 import type { Migration } from "./migration.ts";
 import { parseHost, parsePort } from "./side.ts";
 
+// Before the final snapshot of a migration, the old servers are "frozen": all except the leader are stopped, so that
+// the leader loses its quorum and can no longer commit writes.
+
 const pollMs = 50;
 /** How long the user has to stop the servers. */
 const stoppedMsMax = 600_000;
 /**
- * Servers that this machine could never reach count as stopped after this long without a leader. Running servers would
- * elect one sooner.
+ * If this machine cannot reach a server, it cannot see the server's port close. Such servers count as stopped once
+ * there has been no leader for this long, because running servers would elect one sooner.
  */
 const unreachedMs = 15_000;
 
@@ -23,8 +26,9 @@ export async function findReachableServers(
 }
 
 /**
- * Splits the other old servers into two groups. The `first` can be stopped while writes continue. After that, every
- * write needs all remaining servers, so no other leader can commit a write that is missing from the old leader's log.
+ * Splits the old servers other than the leader into two groups. The `first` group can be stopped while writes continue,
+ * which leaves exactly a quorum. After that, every write needs all remaining servers, so no other leader can commit a
+ * write that is missing from the old leader's log. Stopping the `last` group then interrupts writes.
  */
 export function stopOrder(servers: readonly RaftServer[], leader: string) {
 	const others = servers.filter(({ Node }) => Node !== leader);
@@ -47,21 +51,24 @@ export async function waitUntilStopped(migration: Migration, reached: readonly R
 }
 
 /**
- * Returns the term of the newest entry in the old leader's log, and the index of the newest applied entry. A different
- * leader would have added an entry with a higher term.
+ * Returns the term of the newest entry in the old leader's log, and the index of the newest applied entry. A new leader
+ * always adds an entry with a higher term, so the caller can compare terms to detect a change of leader.
  */
 export async function readLogEnd({
 	fromClient,
 }: Migration): Promise<{ readonly term: string; readonly appliedIndex: string }> {
 	const raft = (await fromClient.agent.self()).Stats?.["raft"] ?? {};
-	// disco has no `last_log_term`, but its term increases only if a quorum votes for another leader.
+	// disco does not report `last_log_term`. Its current term works just as well, because it increases only if a quorum
+	// votes for another leader.
 	return { term: raft["last_log_term"] ?? raft["term"] ?? "", appliedIndex: raft["applied_index"] ?? "" };
 }
 
 /**
  * Resolves when the old leader can no longer commit writes, so that its state is final. Losing leadership is not
- * enough: on a busy machine, it can be re-elected while the other servers are still stopping. `reached` lists the
- * servers whose port was open before they were stopped.
+ * enough: on a busy machine, it can be re-elected while the other servers are still stopping.
+ *
+ * `others` are all old servers except the leader. `reached` are those among them whose port was open before they were
+ * stopped.
  */
 export async function waitUntilFrozen(
 	migration: Migration,
@@ -76,8 +83,10 @@ export async function waitUntilFrozen(
 		const running = await findReachableServers(migration, reached);
 		const nowMs = clock.monotonicMs();
 
-		// Query the leader after checking the ports, because only then is its response final.
-		if ((await assertSameLeader(migration)) !== "" || running.length > 0) sinceMs = undefined;
+		// Query the leader after checking the ports. "No leader" is final only if the other servers had already stopped,
+		// because they could otherwise still elect one.
+		const hasLeader = (await assertSameLeader(migration)) !== "";
+		if (hasLeader || running.length > 0) sinceMs = undefined;
 		else {
 			sinceMs ??= nowMs;
 			if (nowMs - sinceMs >= neededMs) return;
@@ -90,8 +99,8 @@ export async function waitUntilFrozen(
 }
 
 /**
- * Returns the current leader according to the old leader: its own address, or an empty string. Fails if another server
- * leads, because that one may have writes that the old leader lacks.
+ * Queries the old leader for the current leader, and returns its own address, or an empty string if there is no leader.
+ * Fails if another server is the leader, because that server may have writes that the old leader is missing.
  */
 export async function assertSameLeader({ from, fromClient }: Migration): Promise<string> {
 	const leader = (await fromClient.status.leader()) ?? "";

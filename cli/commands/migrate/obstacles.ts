@@ -6,10 +6,16 @@ import { parseHost, productName, type Side } from "./side.ts";
 /** Maps each record type that the new servers do not support to its count in the old servers' state. */
 export type OmittedRecords = ReadonlyMap<string, number>;
 
-/** disco's own record types that no program needs: previous values of keys, and the CA for agent certificates. */
+/**
+ * Record types that exist only in disco and can be dropped without a warning, because no program depends on them: the
+ * history of keys, and the CA for agent certificates.
+ */
 const harmlessKinds: ReadonlySet<string> = new Set(["kv-history-rule", "kv-revision", "authority"]);
 
-/** Returns everything that prevents or endangers the migration. It must not start while any finding is critical. */
+/**
+ * Returns everything that prevents or endangers the migration from the old servers (`from`) to the new ones (`to`). The
+ * migration must not start while any finding is critical.
+ */
 export function findObstacles(from: Side, to: Side, leftOut: OmittedRecords): readonly Finding[] {
 	return [...settingsObstacles(from, to), ...serverObstacles(from, to), ...contentObstacles(from, to, leftOut)];
 }
@@ -22,7 +28,7 @@ function* settingsObstacles(from: Side, to: Side): Generator<Finding> {
 
 	if (from.gossipKey !== to.gossipKey) {
 		const which = to.gossipKey === undefined ? "no key" : "a different key";
-		const text = `the new servers use ${which} for gossip, so the agents would not talk to them`;
+		const text = `the new servers use ${which} for gossip, so the agents could not communicate with them`;
 		const advice =
 			from.gossipKey === undefined
 				? "start the new servers without a key"
@@ -57,7 +63,8 @@ function* serverObstacles(from: Side, to: Side): Generator<Finding> {
 	if (!from.isLeader) {
 		const leader = from.servers.find(({ Leader }) => Leader);
 		const text = `${from.node} is not the leader of the old servers, so it may be missing the latest writes`;
-		const advice = `pass the leader's HTTP address with -from${leader === undefined ? "" : `: ${leader.Node} (${parseHost(leader.Address)})`}`;
+		const leaderHint = leader === undefined ? "" : `: ${leader.Node} (${parseHost(leader.Address)})`;
+		const advice = `pass the leader's HTTP address with -from${leaderHint}`;
 		yield critical("OLD_LEADER_NEEDED", text, advice);
 	}
 
@@ -88,12 +95,15 @@ function* serverObstacles(from: Side, to: Side): Generator<Finding> {
 		yield critical("NAMES_TAKEN", text, advice);
 	}
 
-	if ((to.hasData && !from.hasData) || (to.clients.length > 0 && from.clients.length === 0)) {
+	const onlyNewHaveData = to.hasData && !from.hasData;
+	const onlyNewHaveClients = to.clients.length > 0 && from.clients.length === 0;
+	if (onlyNewHaveData || onlyNewHaveClients) {
 		const text =
 			"the new servers are in use and the old ones are not, but migrating would replace the new servers' data";
 		yield critical("SIDES_SWAPPED", text, "specify the old servers with -from, and the new ones with -http-addr");
 	}
 
+	// Agents are compared by name, so servers with duplicate names would wrongly be reported here a second time.
 	const shared = same.length > 0 ? [] : sharedAgents(from, to);
 	if (shared.length > 0 || to.remoteServers.length > 0) {
 		const who = shared.length > 0 ? `these agents (${shared.join(", ")})` : "servers in other datacenters";
@@ -113,7 +123,7 @@ function* serverObstacles(from: Side, to: Side): Generator<Finding> {
 	}
 
 	if (to.servers.length < from.servers.length) {
-		const text = `there are ${to.servers.length} new servers for ${from.servers.length} old ones`;
+		const text = `there are fewer new servers (${to.servers.length}) than old ones (${from.servers.length})`;
 		yield warning(
 			"FEWER_SERVERS",
 			text,
@@ -138,6 +148,7 @@ export function* unreachableServerWarnings(
 ): Generator<Finding> {
 	const names = others.filter((server) => !reached.includes(server)).map(({ Node, Address }) => `${Node} (${Address})`);
 	if (names.length === 0) return;
+
 	const text = `this machine cannot connect to ${names.join(", ")}, so writes will be paused 15 s longer to make sure that these servers have stopped`;
 	yield warning(
 		"OLD_SERVERS_UNREACHED",
@@ -150,5 +161,9 @@ function* contentObstacles(from: Side, to: Side, leftOut: OmittedRecords): Gener
 	const lost = [...leftOut].filter(([kind]) => !harmlessKinds.has(kind)).map(([kind, count]) => `${kind}=${count}`);
 	if (lost.length === 0) return;
 	const text = `${productName(to)} does not support these records from ${productName(from)}: ${lost.join(", ")}`;
-	yield warning("CONTENT_LEFT_OUT", text, "do not continue if programs need them; they belong to the service mesh");
+	yield warning(
+		"CONTENT_LEFT_OUT",
+		text,
+		"these records belong to the service mesh; do not continue if any program needs them",
+	);
 }

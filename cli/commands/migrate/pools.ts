@@ -3,11 +3,12 @@ import { DiscoError } from "../../../lib/errors.ts";
 import type { Migration } from "./migration.ts";
 import { parseHost, type Side } from "./side.ts";
 
+/** The gossip status of a member that is alive. */
 const alive = 1;
 
 /**
- * Returns the names of agents that know both the old and the new servers. There must be none until the state has been
- * copied.
+ * Returns the names of agents that are in the gossip pools of both the old and the new servers. No such agent may exist
+ * until the state has been copied.
  */
 export function sharedAgents(from: Pick<Side, "members">, to: Pick<Side, "members">): readonly string[] {
 	const known = new Set(to.members.map((name) => name.toLowerCase()));
@@ -15,8 +16,8 @@ export function sharedAgents(from: Pick<Side, "members">, to: Pick<Side, "member
 }
 
 /**
- * Fails if an agent has found the new servers since the initial checks. Its writes would be overwritten by the old
- * servers' state.
+ * Fails if an agent has joined the new servers since the initial checks, because restoring the old servers' state would
+ * overwrite that agent's writes.
  */
 export async function assertSeparate({ from }: Pick<Migration, "from">, client: Client): Promise<void> {
 	const members = await client.agent.members();
@@ -51,8 +52,9 @@ export async function forgetOldLeader({ from, movedClient, print }: Migration): 
 }
 
 /**
- * Marks agents that did not join as failed. The snapshot for Consul's servers does not include agent health, so they
- * would count as healthy forever. Once they are marked, Consul removes them after a minute.
+ * Marks the agents that did not join the new servers as failed, when migrating from disco to Consul. The snapshot for
+ * Consul's servers does not include agent health, so these agents would otherwise count as healthy forever. Once they
+ * are marked, Consul removes them after a minute.
  */
 export async function reportMissing({ from, to, movedClient }: Migration, names: readonly string[]): Promise<void> {
 	if (!to.isConsul || from.isConsul) return;

@@ -3,6 +3,7 @@ import type { AgentMember, Keyring, RaftServer } from "../../../lib/api/index.ts
 import { pause } from "../../../lib/env/index.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 
+/** The gossip status of a member that is alive. */
 const alive = 1;
 const keyringAttemptsMax = 5;
 const keyringPauseMs = 1_000;
@@ -14,16 +15,20 @@ export interface Side {
 	readonly isConsul: boolean;
 	readonly version: string;
 	readonly datacenter: string;
-	/** The name of the agent that responded, and whether it is the leader. */
+	/** The name of the agent that responded at `address`. */
 	readonly node: string;
+	/** Whether that agent is the leader. */
 	readonly isLeader: boolean;
-	/** Whether its servers leave the cluster when they are stopped with SIGTERM. */
+	/** Whether the servers leave the cluster when they are stopped with SIGTERM. */
 	readonly leavesWhenStopped: boolean;
 	readonly hasAcls: boolean;
 	readonly usesTls: boolean;
 	/** Whether the servers keep their log in etcd. If so, a single server can still write on its own. */
 	readonly isOnEtcd: boolean;
-	/** The voting servers. A Consul leader also lists disco's servers in its pool, but as non-voters. */
+	/**
+	 * The voting servers. Non-voters are excluded, because a Consul leader also lists any disco servers in its gossip
+	 * pool as non-voters.
+	 */
 	readonly servers: readonly RaftServer[];
 	/** The leader's RPC address according to the agent, or an empty string. */
 	readonly leaderAddress: string;
@@ -43,7 +48,7 @@ export interface Side {
 	readonly hasOneKey: boolean;
 }
 
-/** Reads everything about one side that the checks need. Fails if any request fails. */
+/** Reads everything that the pre-migration checks need to know about one side. Fails if any request fails. */
 export async function readSide(client: Client, address: string): Promise<Side> {
 	const stale = { consistency: "stale" } as const;
 	const [self, members, wanMembers, raft, leaderAddress, keyNames, services] = await Promise.all([
@@ -56,14 +61,14 @@ export async function readSide(client: Client, address: string): Promise<Side> {
 		client.catalog.services(stale),
 	]);
 
-	// Without encryption, Consul responds to a keyring query with an error.
+	// Read the keyrings only if gossip is encrypted, because Consul otherwise responds with an error.
 	const isEncrypted = self.Stats?.["serf_lan"]?.["encrypted"] === "true";
 	const rings = isEncrypted ? await readKeyrings(client) : [];
 
 	const servers = raft.Servers.filter(({ Voter }) => Voter);
 	const names = new Set(servers.map(({ Node }) => Node));
 	const serverMembers = members.filter(({ Name }) => names.has(Name));
-	const keys = Object.keys(rings.find(({ WAN }) => !WAN)?.PrimaryKeys ?? {});
+	const primaryKeys = Object.keys(rings.find(({ WAN }) => !WAN)?.PrimaryKeys ?? {});
 
 	return {
 		address,
@@ -74,7 +79,8 @@ export async function readSide(client: Client, address: string): Promise<Side> {
 		isLeader: self.Stats?.["consul"]?.["leader"] === "true",
 		leavesWhenStopped: self.DebugConfig?.["LeaveOnTerm"] === true,
 		hasAcls: self.Stats?.["consul"]?.["acl"] === "enabled" || self.DebugConfig?.["ACLsEnabled"] === true,
-		// Only servers have this tag, and the agent that responded may be a client.
+		// Read the tag from the servers' member entries, because only servers have it, and the agent that responded may be
+		// a client.
 		usesTls: serverMembers.some(({ Tags }) => Tags["use_tls"] === "1"),
 		isOnEtcd: serverMembers.some(({ Tags }) => Tags["disco_engine"] === "etcd"),
 		servers,
@@ -84,19 +90,19 @@ export async function readSide(client: Client, address: string): Promise<Side> {
 		hasData: keyNames.value.length > 0 || Object.keys(services.value).some((name) => name !== "consul"),
 		members: members.filter(({ Status }) => Status === alive).map(({ Name }) => Name),
 		clients: members.filter(({ Tags, Status }) => Tags["role"] !== "consul" && Status === alive),
-		gossipKey: keys[0],
-		hasOneKey: keys.length <= 1,
+		gossipKey: primaryKeys[0],
+		hasOneKey: primaryKeys.length <= 1,
 	};
 }
 
 /**
- * Makes an agent exchange member lists with the servers, so that it knows every agent. It may not yet have heard of
- * agents that joined in the last 30 seconds, and the migration would not connect those to the new servers.
+ * Makes the queried agent exchange member lists with the servers, so that it knows every agent. Otherwise it might not
+ * know the agents that joined in the last 30 seconds, and the migration would not connect those to the new servers.
  */
 export async function syncMembers(client: Client): Promise<void> {
 	const members = await client.agent.members();
 	const servers = members.filter(({ Tags, Status }) => Tags["role"] === "consul" && Status === alive);
-	// The checks will detect a server that does not respond.
+	// Ignore failures, because the pre-migration checks will detect a server that does not respond.
 	await Promise.all(servers.map((server) => client.agent.join(gossipAddress(server)).catch(() => undefined)));
 }
 

@@ -19,6 +19,7 @@ import { gossipAddress, parseHost, productName, type Side } from "./side.ts";
 const pollMs = 50;
 /** How long the user has to stop the servers. */
 const waitMsMax = 600_000;
+/** How long the user's stop command may run. */
 const stopMsMax = 120_000;
 /** How long the new servers have to elect a leader and replicate the state. */
 const newServersMsMax = 30_000;
@@ -28,7 +29,10 @@ const joinMsMax = 10_000;
 const joinedMsMax = 60_000;
 
 /**
- * Migrates the datacenter. Until the old leader is stopped, the user can roll back by restarting the other old servers.
+ * Migrates the datacenter. It stops all old servers except the leader, which freezes their state, copies that state to
+ * the new servers, joins the agents to the new servers, and finally stops the old leader.
+ *
+ * Until the old leader is stopped, the user can roll back by restarting the other old servers.
  */
 export async function runMigration(migration: Migration): Promise<void> {
 	const { from, print } = migration;
@@ -48,9 +52,9 @@ export async function runMigration(migration: Migration): Promise<void> {
 		frozenMs = await freezeAndCopy(migration, others);
 		await joinAgents(migration);
 	} catch (error) {
-		const first = hasStopped ? `Now ${rollbackAdvice}. ` : "";
+		const rollbackStep = hasStopped ? `Now ${rollbackAdvice}. ` : "";
 		print(
-			`The migration failed, but nothing is lost. ${first}Empty the data directories of the new servers before you try again.\n`,
+			`The migration failed, but nothing is lost. ${rollbackStep}Empty the data directories of the new servers before you try again.\n`,
 		);
 		throw error;
 	}
@@ -62,10 +66,12 @@ export async function runMigration(migration: Migration): Promise<void> {
 		if (migration.stopCommand === undefined)
 			await waitUntil("the old leader to stop", migration, () => isStopped(migration));
 
-		// The old leader holds on to writes that other agents have sent it until its port closes, so only then can all
-		// writers continue.
+		// Writes that other agents have sent to the old leader hang until its port closes, so only then can all writers
+		// continue.
 		await waitUntilStopped(migration, reached);
-		print(`Programs can write again after ${((migration.clock.monotonicMs() - frozenMs) / 1000).toFixed(1)} s.\n`);
+		print(
+			`Programs can write again after a pause of ${((migration.clock.monotonicMs() - frozenMs) / 1000).toFixed(1)} s.\n`,
+		);
 	} catch (error) {
 		print(
 			`The new servers are in use. Stop ${productName(from)} on ${formatServers(oldLeader)}, and do not start the other old servers again.\n`,
@@ -83,6 +89,7 @@ export async function runMigration(migration: Migration): Promise<void> {
  */
 async function freezeAndCopy(migration: Migration, others: readonly RaftServer[]): Promise<number> {
 	const { from, clock } = migration;
+	// A single server cannot be made to lose its quorum, so its state is copied while it still accepts writes.
 	if (others.length === 0) {
 		const startMs = clock.monotonicMs();
 		await migration.keep((await copy(migration)).snapshot);
@@ -95,6 +102,7 @@ async function freezeAndCopy(migration: Migration, others: readonly RaftServer[]
 	await stopServers(migration, first);
 	await waitUntilStopped(migration, first.filter(isReached));
 
+	// Remember the term, to verify afterwards that no other server became the leader in the meantime.
 	const { term } = await readLogEnd(migration);
 	if ((await assertSameLeader(migration)) === "") throw leaderChangedError(from);
 
@@ -102,8 +110,8 @@ async function freezeAndCopy(migration: Migration, others: readonly RaftServer[]
 	await stopServers(migration, last);
 	await waitUntilStopped(migration, last.filter(isReached));
 
-	// The old leader steps down within 2.5 s. Its state usually does not change in that time, so this copy is usually the
-	// final one.
+	// Start copying while waiting for the old leader to step down, which takes up to 2.5 s. Its state rarely changes in
+	// that time, so a second copy is usually not needed.
 	const [early] = await Promise.all([copy(migration), waitUntilFrozen(migration, { others, reached })]);
 	const end = await readLogEnd(migration);
 	if (end.term !== term) throw leaderChangedError(from);
@@ -142,6 +150,7 @@ async function stopServers(
 	for (const result of results) if (result.status === "rejected") throw result.reason;
 }
 
+/** Returns whether the old leader's HTTP API has stopped responding. */
 async function isStopped({ fromClient }: Migration): Promise<boolean> {
 	return fromClient.status.leader().then(
 		() => false,
@@ -150,12 +159,14 @@ async function isStopped({ fromClient }: Migration): Promise<boolean> {
 }
 
 /**
- * Copies the state once while writes continue, so that nothing has been stopped yet if the new servers cannot restore
- * it. This also speeds up the second copy, because all the code that it needs is then loaded and compiled.
+ * Makes a trial copy of the state while writes continue. If the new servers cannot restore it, the migration fails
+ * before any server has been stopped. This also speeds up the final copy, because all the code that it needs is then
+ * loaded and compiled.
  */
 async function prepare(migration: Migration): Promise<void> {
 	await restore(migration, [migration.toClient, migration.movedClient], (await save(migration)).snapshot);
-	// The agent that we query may be a follower, which receives the migrated tokens later than the leader.
+	// Wait until the agent accepts the migrated token. It may be a follower, which receives the tokens later than the
+	// leader.
 	await withRetries(migration, () => migration.movedClient.agent.members());
 }
 
@@ -165,7 +176,10 @@ interface SavedSnapshot {
 	readonly index: string | undefined;
 }
 
-/** Copies the old leader's state. Must run after `prepare`, which has replaced the new servers' tokens. */
+/**
+ * Copies the old leader's state to the new servers. Must run after `makeTrialCopy`, which has replaced the new servers'
+ * tokens with the old ones.
+ */
 async function copy(migration: Migration): Promise<SavedSnapshot> {
 	const saved = await save(migration);
 	await restore(migration, [migration.movedClient], saved.snapshot);
@@ -173,6 +187,8 @@ async function copy(migration: Migration): Promise<SavedSnapshot> {
 }
 
 async function save({ from, to, fromClient }: Migration): Promise<SavedSnapshot> {
+	// Consul cannot read disco's snapshot format. The snapshot is read with `stale`, because the old leader may have
+	// stepped down.
 	const format = !from.isConsul && to.isConsul ? ({ format: "consul-before-join" } as const) : {};
 	const response = await fromClient.snapshot.save({ stale: true, ...format });
 
@@ -183,8 +199,9 @@ async function save({ from, to, fromClient }: Migration): Promise<SavedSnapshot>
 }
 
 /**
- * Restores a snapshot, alternating between the clients until one has a valid token. An attempt can replace the tokens
- * even though it seems to fail, if the leader changes meanwhile. No agent writes to the new servers yet.
+ * Restores a snapshot on the new servers. Retries alternate between the clients, because it is not known which token is
+ * valid: if the leader changes during an attempt, that attempt can replace the tokens even though it seems to fail.
+ * Restoring twice is safe, because no agent writes to the new servers yet.
  */
 async function restore(migration: Migration, clients: readonly Client[], snapshot: Uint8Array): Promise<void> {
 	let attempt = 0;
@@ -213,47 +230,55 @@ async function withRetries<Result>({ clock }: Migration, request: () => Promise<
 }
 
 /**
- * Joins the new servers to every agent, because a small pool gossips each update only a few times, and to the servers
- * of other datacenters. Rejoining the other new servers exchanges member lists, so that all of them learn about the
- * agents.
+ * Connects the new servers to the client agents and to the servers of other datacenters. Each agent is joined directly,
+ * because a small pool gossips each update only a few times, so an agent could miss it. The other new servers are then
+ * rejoined, which exchanges member lists, so that all of them learn about the agents.
  */
 async function joinAgents(migration: Migration): Promise<void> {
 	const { from, to, print } = migration;
 	const failed: string[] = [];
-	const joinAll = (members: Side["clients"], wan: boolean) =>
-		Promise.all(members.map((each) => join(migration, gossipAddress(each), wan).catch(() => failed.push(each.Name))));
+	const joinAll = (members: Side["clients"], pool: { readonly wan: boolean }) =>
+		Promise.all(members.map((each) => join(migration, gossipAddress(each), pool).catch(() => failed.push(each.Name))));
 
-	await joinAll(from.clients, false);
+	await joinAll(from.clients, { wan: false });
 	if (failed.length === from.clients.length && failed.length > 0)
 		throw new DiscoError("AGENTS_UNREACHABLE", "the new servers cannot reach any of the agents");
 	print(`The new servers accept writes. Agents that still use ${from.node} will wait until it is stopped.\n`);
 
-	await Promise.all(to.joinAddresses.map((address) => join(migration, address, false).catch(() => undefined)));
-	await joinAll(from.remoteServers, true);
+	await Promise.all(to.joinAddresses.map((address) => join(migration, address, { wan: false }).catch(() => undefined)));
+	await joinAll(from.remoteServers, { wan: true });
 	if (failed.length > 0)
 		print(`These agents did not respond, and will learn about the new servers through gossip: ${failed.join(", ")}\n`);
 }
 
-async function join({ movedClient, clock }: Migration, address: string, wan: boolean): Promise<void> {
+async function join(
+	{ movedClient, clock }: Migration,
+	address: string,
+	{ wan }: { readonly wan: boolean },
+): Promise<void> {
 	const endMs = clock.monotonicMs() + joinMsMax;
 	for (;;) {
 		try {
 			return await movedClient.agent.join(address, { wan, timeoutMs: joinMsMax });
 		} catch (error) {
-			// A follower receives the migrated tokens a moment after the leader.
+			// Retry a 403, because a follower receives the migrated tokens a moment after the leader.
 			if (!isHttpStatus(error, 403) || clock.monotonicMs() > endMs) throw error;
 			await pause(pollMs, clock);
 		}
 	}
 }
 
+/**
+ * Waits until every client agent is alive in the new servers' member list, and reports the agents that never appear.
+ */
 async function waitForAgents(migration: Migration): Promise<void> {
 	const { from, movedClient, clock, print } = migration;
 	const endMs = clock.monotonicMs() + joinedMsMax;
 
 	for (;;) {
 		const members = await movedClient.agent.members();
-		const alive = new Set(members.filter(({ Status }) => Status === 1).map(({ Name }) => Name));
+		const aliveStatus = 1;
+		const alive = new Set(members.filter(({ Status }) => Status === aliveStatus).map(({ Name }) => Name));
 		const missing = from.clients.filter(({ Name }) => !alive.has(Name)).map(({ Name }) => Name);
 		if (missing.length === 0) return;
 

@@ -65,6 +65,7 @@ export const autopilotSetConfig = simpleCommand({
 					query: { cas: current.ModifyIndex },
 					json: { ...current, ...changes },
 				});
+				// The write is a check-and-set, so it returns false if the settings have changed since they were read.
 				if (written.body.toString("utf8").trim() !== "true") continue;
 
 				io.stdout("Configuration updated\n");

@@ -2,6 +2,7 @@ import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
 import { formatFlags, wantsJson } from "../../output/format.ts";
 
+/** One server in the response to `GET /v1/operator/autopilot/state`. */
 interface ServerState {
 	readonly ID: string;
 	readonly Name: string;

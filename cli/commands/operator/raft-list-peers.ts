@@ -17,7 +17,8 @@ export const raftListPeers = simpleCommand({
 		const options = values.stale === true ? { stale: true } : {};
 		const [{ Servers }, health] = await withClient(values, io, async ({ operator }) => [
 			await operator.raftConfiguration(options),
-			// Consul 1.14 does not print how far the servers are behind.
+			// The health data is needed only for the lag columns. They are omitted in JSON, and with DISCO_COMPAT=1 because
+			// Consul 1.14 does not print them.
 			isCompatible(io) || json ? undefined : await operator.autopilotHealth().catch(fallbackOnFailure(undefined)),
 		]);
 
@@ -58,6 +59,7 @@ function formatLagColumns(
 	if (serverIndex === undefined) return ["-", "-"];
 	if (server.Leader) return [String(serverIndex), "-"];
 
-	const behind = Math.max(0, (findLastIndex(({ Leader }) => Leader) ?? serverIndex) - serverIndex);
+	const leaderIndex = findLastIndex(({ Leader }) => Leader) ?? serverIndex;
+	const behind = Math.max(0, leaderIndex - serverIndex);
 	return [String(serverIndex), `${behind} ${behind === 1 ? "commit" : "commits"}`];
 }

@@ -21,9 +21,9 @@ export const usageInstances = simpleCommand({
 	about: "Print how many services, instances and nodes are registered.",
 	examples: ["disco operator usage instances", "disco operator usage instances -all-datacenters"],
 	flags: {
-		"all-datacenters": { kind: "bool", usage: "Count in all datacenters" },
-		billable: { kind: "bool", usage: "Only services that are not part of a service mesh" },
-		connect: { kind: "bool", usage: "Only services that are part of a service mesh" },
+		"all-datacenters": { kind: "bool", usage: "Include all datacenters" },
+		billable: { kind: "bool", usage: "Count only services that are not part of a service mesh" },
+		connect: { kind: "bool", usage: "Count only services that are part of a service mesh" },
 		...formatFlags,
 		...serverFlags,
 		...clientFlags,
@@ -55,6 +55,8 @@ function formatBillableUsage(rows: Rows): string {
 		String(rows.reduce((sum, [, usage]) => sum + count(usage), 0));
 	const instances = total(({ BillableServiceInstances }) => BillableServiceInstances);
 
+	const totalRow = ["Total", total(({ Nodes }) => Nodes), total(({ Services }) => Services), instances];
+
 	return [
 		`Billable Service Instances Total: ${instances}\n`,
 		...rows.map(([name, usage]) => `${name} Billable Service Instances: ${usage.BillableServiceInstances}\n`),
@@ -67,9 +69,7 @@ function formatBillableUsage(rows: Rows): string {
 				String(usage.Services),
 				String(usage.BillableServiceInstances),
 			]),
-			...(rows.length > 1
-				? [["Total", total(({ Nodes }) => Nodes), total(({ Services }) => Services), instances]]
-				: []),
+			...(rows.length > 1 ? [totalRow] : []),
 		]),
 	].join("");
 }

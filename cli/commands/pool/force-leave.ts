@@ -49,14 +49,15 @@ async function leavePool(
 }
 
 /**
- * Removes the node from the cluster if it is a lost server, and returns whether it was. The gossip pool may have
- * dropped it long ago.
+ * Tells the cluster to forget the node if it is a lost server (a failed server that Autopilot removed, but that is
+ * still reported), and returns whether it was one. This is separate from leaving the gossip pool, which may have
+ * dropped the node long ago.
  */
 async function forgetLostServer(client: Client, node: string, io: CommandIo): Promise<boolean> {
 	const limit = { timeoutMs: requestTimeoutMs };
 	const read = async () => ((await client.status.leader(limit)) === "" ? [] : readLostServers(client, limit));
 	const lostServers = await read().catch((error: unknown) => {
-		// Members can be removed even when no server responds, so this does not fail the command.
+		// Only warn, because members can be removed from the gossip pool even when no server responds.
 		if (!isCompatible(io))
 			io.stderr(`Warning: failed to check whether ${node} is a lost server: ${errorMessage(error)}\n`);
 		return [];
@@ -69,6 +70,7 @@ async function forgetLostServer(client: Client, node: string, io: CommandIo): Pr
 }
 
 const requestTimeoutMs = 5_000;
+/** The gossip status of a member that has failed. */
 const failedStatus = 4;
 
 /**
@@ -86,6 +88,6 @@ async function unknownMemberError(
 		members.filter(({ Status }) => Status === failedStatus).map(({ Name }) => Name),
 	);
 	const hint =
-		similar === undefined ? `disco members${wan ? " -wan" : ""} lists all members` : `did you mean ${similar}?`;
+		similar === undefined ? `run disco members${wan ? " -wan" : ""} to list all members` : `did you mean ${similar}?`;
 	return new DiscoError("MEMBER_UNKNOWN", `the pool has no agent named ${JSON.stringify(node)}; ${hint}`);
 }

@@ -15,7 +15,7 @@ interface Keyring {
 	readonly NumNodes: number;
 }
 
-const path = "/v1/operator/keyring";
+const keyringPath = "/v1/operator/keyring";
 
 export const keyring = simpleCommand({
 	usage: "[options]",
@@ -68,15 +68,15 @@ old one.`,
 
 			io.stdout(`==> ${{ install: "Installing", use: "Changing", remove: "Removing" }[action]} the key ...\n`);
 			const method = { install: "POST", use: "PUT", remove: "DELETE" }[action];
-			await client.call({ method, path, query, json: { Key: values[action] } }).catch(rethrowKeyringError);
+			await client.call({ method, path: keyringPath, query, json: { Key: values[action] } }).catch(rethrowKeyringError);
 			return 0;
 		});
 	},
 });
 
 /**
- * Rethrows the agent's error. If gossip is not encrypted, throws a shorter error instead, because the agent's repeats
- * the same line for every member.
+ * Rethrows the agent's error. If gossip is not encrypted, throws a shorter error instead, because the agent's error
+ * repeats the same line for every member.
  */
 function rethrowKeyringError(error: unknown): never {
 	if (!/Keyring is empty/.test(errorMessage(error))) throw error;
@@ -90,10 +90,11 @@ async function readKeyrings(
 	client: Client,
 	query: Parameters<Client["call"]>[0]["query"],
 ): Promise<readonly Keyring[]> {
-	const response = await client.call({ path, query }).catch(rethrowKeyringError);
+	const response = await client.call({ path: keyringPath, query }).catch(rethrowKeyringError);
 	return JSON.parse(response.body.toString("utf8")) as readonly Keyring[];
 }
 
+/** Lists the keys of each pool, each followed by `[members that have the key/all members]`. */
 function formatKeyrings(rings: readonly Keyring[], primary: boolean): string {
 	return rings
 		.map((ring) => {

@@ -6,6 +6,7 @@ import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { fittedColumns, formatPairs } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 
+/** Maps the numeric gossip status of a member to its name. */
 const statusNames: Readonly<Record<number, string>> = { 1: "alive", 2: "leaving", 3: "left", 4: "failed" };
 
 export const members = simpleCommand({
@@ -15,11 +16,11 @@ export const members = simpleCommand({
 	flags: {
 		...formatFlags,
 		detailed: { kind: "bool", usage: "Print all tags" },
-		filter: { kind: "string", usage: "Only members that match this expression", placeholder: "expression" },
+		filter: { kind: "string", usage: "List only members that match this expression", placeholder: "expression" },
 		segment: { kind: "string", usage: "Accepted for compatibility", hidden: true },
 		status: {
 			kind: "string",
-			usage: "Only members whose status matches this regular expression",
+			usage: "List only members whose status matches this regular expression",
 			placeholder: "regex",
 		},
 		wan: { kind: "bool", usage: "Print the servers of all datacenters" },
@@ -54,22 +55,7 @@ export const members = simpleCommand({
 			return 0;
 		}
 
-		io.stdout(
-			values.detailed === true
-				? fittedColumns(
-						[
-							["Node", "Address", "Status", "Tags"],
-							...listed.map(({ member, segment }) => [
-								member.Name,
-								formatAddress(member),
-								statusNames[member.Status] ?? "none",
-								formatPairs({ ap: "default", ...member.Tags, segment }, io.columns === undefined ? "," : ", "),
-							]),
-						],
-						{ width: io.columns, expendable: [] },
-					)
-				: formatMembers(listed, io),
-		);
+		io.stdout(values.detailed === true ? formatDetailedMembers(listed, io) : formatMembers(listed, io));
 		return 0;
 	},
 });
@@ -77,6 +63,21 @@ export const members = simpleCommand({
 interface ListedMember {
 	readonly member: AgentMember;
 	readonly segment: string;
+}
+
+/** Formats the members as a table with all their tags. */
+function formatDetailedMembers(listed: readonly ListedMember[], io: CommandIo): string {
+	// In a terminal, a space after each comma lets long lists wrap.
+	const separator = io.columns === undefined ? "," : ", ";
+	const rows = listed.map(({ member, segment }) => [
+		member.Name,
+		formatAddress(member),
+		statusNames[member.Status] ?? "none",
+		// `ap` is the member's admin partition, as in Consul.
+		formatPairs({ ap: "default", ...member.Tags, segment }, separator),
+	]);
+
+	return fittedColumns([["Node", "Address", "Status", "Tags"], ...rows], { width: io.columns, expendable: [] });
 }
 
 /** Formats the members as a table. With DISCO_COMPAT=1, the table has only Consul's columns. */
@@ -104,7 +105,10 @@ function formatMembers(listed: readonly ListedMember[], io: CommandIo): string {
 	);
 }
 
-/** Returns the disco version, which follows the API version in the `build` tag, or "-" for a Consul agent. */
+/**
+ * Returns the member's disco version, or "-" for a Consul agent. disco's `build` tag has the form
+ * `API_VERSION:DISCO_VERSION`.
+ */
 function discoVersion({ Tags }: AgentMember): string {
 	const [, version = ""] = (Tags["build"] ?? "").split(":");
 	return /^\d/.test(version) ? version : "-";

@@ -26,8 +26,8 @@ interface ClusterView {
  * Throws if removing a server would leave too few live servers to elect a leader, or if that cannot be determined. The
  * error describes the safe next step. Consul has no such check, so DISCO_COMPAT=1 skips it.
  *
- * `isTarget` selects the server to remove. If nothing matches, the agent is not a server and the check passes.
- * `isElsewhere` means that the request specifies a datacenter, which may not be the agent's own.
+ * `isTarget` selects the server to remove. If no server matches, the agent being removed is a client, and the check
+ * passes. `mayBeRemote` means that the request specifies a datacenter, which may differ from the queried agent's.
  *
  * Errors: `NO_LEADER`, `QUORUM_ENDANGERED`, `QUORUM_UNKNOWN`.
  */
@@ -44,7 +44,7 @@ export async function guardQuorum(
 			throw new DiscoError(
 				"QUORUM_UNKNOWN",
 				`failed to check whether enough servers would be left: ${errorMessage(error)}; nothing was changed. ` +
-					`${isHttpStatus(error, 403) ? "Use a token with operator:read" : "Try again, or run disco status"}; -force skips this check`,
+					`${isHttpStatus(error, 403) ? "Use a token with operator:read" : "Try again, or run disco status"}; use -force to skip this check`,
 				{ cause: error },
 			);
 		},
@@ -59,6 +59,7 @@ export async function guardQuorum(
 
 	const voters = servers.filter(({ isVoter }) => isVoter);
 	const lost = voters.filter(({ isAlive }) => !isAlive);
+	// A change of membership is itself a Raft write, so it needs a quorum before the removal too.
 	if (voters.length - lost.length < requiredServerCount(voters.length, { isOnEtcd: false })) {
 		const self = await client.agent.self(limit);
 		const dataDir = String(self.DebugConfig?.["DataDir"] ?? "DATA_DIR");
@@ -70,28 +71,29 @@ export async function guardQuorum(
 
 	const votersAfter = voters.filter((server) => server !== target);
 	const aliveAfter = votersAfter.filter(({ isAlive }) => isAlive).length;
-	if (votersAfter.length > 0 && aliveAfter < requiredServerCount(votersAfter.length, { isOnEtcd: false })) {
+	const quorumAfter = requiredServerCount(votersAfter.length, { isOnEtcd: false });
+	if (votersAfter.length > 0 && aliveAfter < quorumAfter) {
 		const names = lost.filter((server) => server !== target).map(({ name }) => name);
 		throw new DiscoError(
 			"QUORUM_ENDANGERED",
 			`removing ${target.name} would block all writes: only ${aliveAfter} of ${votersAfter.length} servers would be alive. ` +
-				`Restart ${names.join(", ")} or add a server (-server -retry-join) first. Remove failed servers before running ones; -force skips this check`,
+				`Restart ${names.join(", ")} or add a server (-server -retry-join) first. Remove failed servers before running ones; use -force to skip this check`,
 		);
 	}
 
-	if (votersAfter.length > 1 && aliveAfter === requiredServerCount(votersAfter.length, { isOnEtcd: false }))
+	if (votersAfter.length > 1 && aliveAfter === quorumAfter)
 		io.stderr(`Warning: ${aliveAfter} servers are left; if one more fails, writes will be blocked\n`);
 }
 
 /**
- * Reads the servers of the agent's datacenter. Returns no servers if the target is a client agent, because that can be
- * removed even when no server responds.
+ * Reads the servers of the agent's datacenter. Returns an empty list if the target is a client agent, which skips the
+ * check, because a client can be removed even when no server responds.
  */
 async function readLocalView(client: Client, isTarget: (server: ServerIdentity) => boolean): Promise<ClusterView> {
 	const members = await client.agent.members(limit);
-	const target = members.filter(({ Name: name, Tags }) => isTarget({ id: Tags["id"] ?? "", name, address: "" }));
-	if (target.length > 0 && target.every(({ Tags }) => Tags["role"] !== "consul"))
-		return { servers: [], isOnEtcd: false };
+	const targets = members.filter(({ Name: name, Tags }) => isTarget({ id: Tags["id"] ?? "", name, address: "" }));
+	const isClientAgent = targets.length > 0 && targets.every(({ Tags }) => Tags["role"] !== "consul");
+	if (isClientAgent) return { servers: [], isOnEtcd: false };
 
 	// If this request gets no response, assume that there is no leader and use the agent's own list of servers.
 	const leader = await client.status.leader(limit).catch(fallbackOnFailure(""));
@@ -102,7 +104,8 @@ async function readLocalView(client: Client, isTarget: (server: ServerIdentity) 
 }
 
 /**
- * Asks a datacenter's leader which servers are alive, because an agent knows only the members of its own datacenter.
+ * Queries a datacenter's leader for its servers and their state. The agent's member list cannot be used for this,
+ * because it covers only the agent's own datacenter.
  */
 async function readLeaderView(client: Client): Promise<ClusterView> {
 	const { Servers: all } = await client.operator.autopilotHealth(limit);
@@ -119,7 +122,7 @@ async function readLeaderView(client: Client): Promise<ClusterView> {
 	return { servers, isOnEtcd: false };
 }
 
-/** Warns before the last server leaves. Its data stays in etcd. */
+/** Warns if the target is the last live server. This is not an error, because the data stays in etcd. */
 function warnIfLastServer(servers: readonly ServerFact[], target: ServerFact, io: CommandIo): void {
 	if (servers.some((server) => server !== target && server.isAlive)) return;
 	io.stderr("Warning: no other server is alive; nothing can be read or written until a server is started\n");

@@ -31,6 +31,7 @@ that means. The exit code is 0 if all live agents and no others acknowledged it,
 		);
 
 		const liveMembers = Members.filter(({ Status }) => Status === aliveStatus);
+		// `AckMs` is null if the member did not acknowledge the message.
 		const silent = liveMembers.filter(({ AckMs }) => AckMs === null);
 		const gone = Members.filter(({ Status, AckMs }) => Status !== aliveStatus && AckMs !== null);
 		const isConsistent = silent.length === 0 && gone.length === 0 && Unknown.length === 0;

@@ -28,6 +28,7 @@ export const rtt = simpleCommand({
 					for (const { Node, Coord } of each.Coordinates ?? []) coordinates.set(`${Node}.${each.Datacenter}`, Coord);
 				}
 			} else {
+				// The agent's node name is only needed as the default for the second node.
 				ownNode = given === undefined ? (await client.agent.self()).Config.NodeName : "";
 				for (const { Node, Coord } of (await client.coordinate.nodes()).value) coordinates.set(Node, Coord);
 			}

@@ -26,8 +26,8 @@ export const routesAdd = simpleCommand({
 		requireArguments(words, 2, 51, "an ADDRESS and 1 to 50 URLs");
 		const [given = "", ...urls] = words;
 
-		// With "allow=lan, 203.0.113.7", the second word would become a target. The error does not quote the word, because
-		// it may be part of a secret.
+		// Reject a non-option that follows an option. In an unquoted `allow=lan, 203.0.113.7`, the second word would
+		// otherwise become a target URL. The error does not quote the word, because it may be part of a secret.
 		const stray = rest.findIndex((word, at) => !isOption(word) && isOption(rest[at - 1] ?? ""));
 		if (stray >= 0) {
 			const name = rest[stray - 1]?.split("=")[0];
@@ -37,32 +37,38 @@ export const routesAdd = simpleCommand({
 			);
 		}
 
-		// With "allow lan", both words would otherwise become targets, and the route would be unprotected.
+		// Reject a target without a dot or colon. If the user typed `allow lan` instead of `allow=lan`, both words would
+		// otherwise become targets, and the route would be unprotected.
 		const bare = urls.find((url) => !/[.:]/.test(url));
 		if (bare !== undefined) throw new DiscoError("ARGUMENT_INVALID", `"${bare}" is neither a URL nor OPTION=VALUE`);
 
 		const address = parseRouteAddress(given);
 		const options = readAssignments(rest.filter(isOption));
+		// This call only validates: it throws if an option is invalid.
 		parseOptions({ options, prefix: "" });
-		const misplaced = [...options.keys()].find((name) => name !== "use" && !optionNamed(name)?.worksWithTcp);
-		if (!address.scheme.startsWith("http") && misplaced !== undefined)
-			throw new DiscoError("ROUTE_INVALID", `${misplaced} does not work with ${address.scheme}://`);
-		const portless = address.scheme.startsWith("http") ? undefined : urls.find((url) => !/:\/\/|:\d+\/?$/.test(url));
-		if (portless !== undefined)
-			throw new DiscoError("ROUTE_INVALID", `the target "${portless}" has no port; use tcp://HOST:PORT`);
+
+		const isHttp = address.scheme.startsWith("http");
+		const httpOnlyOption = [...options.keys()].find((name) => name !== "use" && !optionNamed(name)?.worksWithTcp);
+		if (!isHttp && httpOnlyOption !== undefined)
+			throw new DiscoError("ROUTE_INVALID", `${httpOnlyOption} does not work with ${address.scheme}://`);
+
+		// A target without a scheme or port would default to port 80, which makes sense only for HTTP.
+		const urlWithoutPort = isHttp ? undefined : urls.find((url) => !/:\/\/|:\d+\/?$/.test(url));
+		if (urlWithoutPort !== undefined)
+			throw new DiscoError("ROUTE_INVALID", `the target "${urlWithoutPort}" has no port; use tcp://HOST:PORT`);
 
 		const route = routeAddressText(address);
 		const meta = { route, ...Object.fromEntries([...options].map(([name, value]) => [`route_${name}`, value])) };
 
 		const name = await withClient(values, io, async (client) => {
 			const { changes, emptied } = await planRemoval(client, address);
-			// Reuse the service that already has this address, so that the route is not interrupted.
+			// If a service had only this address, reuse its name, so that the route is not interrupted.
 			const name = emptied[0] ?? (await pickServiceName(client, address));
 			await applyChanges(client, [name, ...emptied], [...changes, ...externalRouteOperations({ name, urls, meta })]);
 			return name;
 		});
 
-		io.stdout(`Added the route ${route} as the service ${name}. "disco routes" shows its state\n`);
+		io.stdout(`Added the route ${route} as the service ${name}. Run "disco routes" to see the route's state\n`);
 		return 0;
 	},
 });
@@ -92,6 +98,10 @@ export const routesRemove = simpleCommand({
 	},
 });
 
+/**
+ * Applies the operations in one transaction. Instances of the `replacedServices` that the operations do not register
+ * again are deleted.
+ */
 async function applyChanges(
 	client: Client,
 	replaced: readonly string[],
@@ -107,6 +117,7 @@ async function pickServiceName(client: Client, address: RouteAddress): Promise<s
 		.replace(/^:/, "tcp-")
 		.replace("*", "any")
 		.replaceAll(/[^a-z0-9]+/g, "-")
+		// A DNS label has at most 63 characters, and a suffix such as `-2` may still be added.
 		.slice(0, 58);
 
 	const taken = new Set(Object.keys((await client.catalog.services()).value).map((name) => name.toLowerCase()));
@@ -116,8 +127,9 @@ async function pickServiceName(client: Client, address: RouteAddress): Promise<s
 }
 
 /**
- * Plans the removal of an address. `emptied` lists the services that have no other address, and `changes` removes the
- * address from the rest.
+ * Plans the removal of an address from the manually added services. `emptied` lists the services that have no other
+ * address and must be deleted or replaced. `changes` are the operations that remove the address from the other
+ * services.
  */
 async function planRemoval(client: Client, address: RouteAddress) {
 	const changes: TxnOperation[] = [];
@@ -134,8 +146,12 @@ async function planRemoval(client: Client, address: RouteAddress) {
 }
 
 /**
- * Returns the metadata without the address `place`, with the remaining routes renumbered. Returns undefined if the
- * metadata does not contain the address.
+ * Returns a service's metadata without the address `place` (a `placeName`, such as `example.com/api`), or undefined if
+ * the metadata does not contain that address.
+ *
+ * Routes are stored under the keys `route`, `route_2` and so on, each with a list of addresses. Their options have keys
+ * such as `route_2_allow`. A route that loses its last address is dropped together with its options, and the remaining
+ * routes are renumbered.
  */
 function removeAddress(meta: Meta, place: string): Meta | undefined {
 	const matchesPlace = (text: string) =>
@@ -151,12 +167,17 @@ function removeAddress(meta: Meta, place: string): Meta | undefined {
 
 	const remaining = lists.filter(({ addresses }) => !addresses.every(matchesPlace));
 	const entries = Object.entries(meta).flatMap(([key, value]) => {
-		const prefix = /(?<=^|^warning_|^translated_order_)route(?:_\d+)?(?=_|$)/.exec(key)?.[0];
-		if (prefix === undefined) return [[key, value]];
+		// The route that this key belongs to, for example `route_2` for `route_2_allow` or `warning_route_2`.
+		const routeKey = /(?<=^|^warning_|^translated_order_)route(?:_\d+)?(?=_|$)/.exec(key)?.[0];
+		if (routeKey === undefined) return [[key, value]];
 
-		const at = remaining.findIndex((list) => list.key === prefix);
-		const text = key === prefix ? remaining[at]?.addresses.filter((each) => !matchesPlace(each)).join(",") : value;
-		return at < 0 ? [] : [[key.replace(prefix, at === 0 ? "route" : `route_${at + 1}`), text]];
+		const newIndex = remaining.findIndex((route) => route.key === routeKey);
+		if (newIndex < 0) return [];
+
+		const newKey = key.replace(routeKey, newIndex === 0 ? "route" : `route_${newIndex + 1}`);
+		const newValue =
+			key === routeKey ? remaining[newIndex]?.addresses.filter((each) => !matchesPlace(each)).join(",") : value;
+		return [[newKey, newValue]];
 	});
 	return Object.fromEntries(entries);
 }

@@ -9,15 +9,16 @@ import { clientFlags, withClient } from "../../input/client-flags.ts";
 const waitMs = 45_000;
 const pollMs = 200;
 /**
- * Permission to adopt expires with this session, so that an interrupted command does not cause records to be replaced
- * days later.
+ * The command requests an adoption by writing a KV key for the host, and a balancer deletes that key once it has
+ * replaced the DNS records. The keys are tied to this session and expire with it, so that an interrupted command does
+ * not cause records to be replaced days later.
  */
 const adoptionSession = { Name: "disco routes adopt", TTL: "60s", LockDelay: "0s", Behavior: "delete" } as const;
 
 export const routesAdopt = simpleCommand({
 	usage: "[options] HOST...",
 	about:
-		"Replace the A, AAAA and CNAME records of these hosts with records that disco keeps pointed at the machines (DISCO_DNS_RECORDS). The balancer logs the previous values.",
+		"Replace the A, AAAA and CNAME records of these hosts with records that disco manages and that point at the cluster's machines (see DISCO_DNS_RECORDS). The balancer logs the previous values.",
 	examples: ["disco routes adopt shop.example.com", "disco routes adopt '*.example.com'"],
 	flags: clientFlags,
 	async run({ values, rest }, io) {
@@ -25,6 +26,8 @@ export const routesAdopt = simpleCommand({
 		const hosts = rest.map((given) => parseRouteHost(given));
 
 		await withClient(values, io, async ({ kv, session }) => {
+			// The ledger lists the hosts that can be adopted (`Foreign`) and those whose records disco manages already
+			// (`Names`).
 			const { Foreign, Names } = parseLedger((await kv.raw(recordKeys.ledger)).value?.toString() ?? "");
 			const unknown = hosts.find((host) => !Foreign.includes(host) && !Names.includes(host));
 			if (unknown !== undefined)
@@ -33,9 +36,9 @@ export const routesAdopt = simpleCommand({
 					"no balancer has found records to replace; the host needs a route in a domain listed in DISCO_DNS_RECORDS",
 				);
 
-			const acquire = await session.create(adoptionSession);
+			const sessionId = await session.create(adoptionSession);
 			try {
-				for (const host of hosts) await kv.put(recordKeys.adopt + host, "", { acquire });
+				for (const host of hosts) await kv.put(recordKeys.adopt + host, "", { acquire: sessionId });
 
 				const untilMs = nodeClock.monotonicMs() + waitMs;
 				for (const host of hosts) {
@@ -43,17 +46,18 @@ export const routesAdopt = simpleCommand({
 						if (nodeClock.monotonicMs() > untilMs)
 							throw adoptionError(
 								host,
-								`no balancer replaced its records within ${waitMs / 1_000} s; disco routes shows why`,
+								`no balancer replaced its records within ${waitMs / 1_000} s; run disco routes to see why`,
 							);
 						await pause(pollMs, nodeClock);
 					}
 
-					if ((await session.info(acquire)).value === undefined)
+					// The key also disappears when the session expires, which must not be mistaken for success.
+					if ((await session.info(sessionId)).value === undefined)
 						throw adoptionError(host, "the command's session has expired; try again");
 					io.stdout(`The records of ${host} are now managed by disco and point at the machines\n`);
 				}
 			} finally {
-				await session.destroy(acquire);
+				await session.destroy(sessionId);
 			}
 		});
 		return 0;

@@ -5,8 +5,8 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { type Bans, formatBans, parseBans, routeKeys } from "../../../lib/routes/index.ts";
 
 /**
- * The number of KV keys that the bans are spread over. Each change then writes little data, and even a long list needs
- * few keys.
+ * The number of KV keys that the bans are spread over, by a hash of the network. Each change then rewrites only a small
+ * part of the list, and even a long list needs few keys.
  */
 const keyCount = 64;
 const bansPerKeyMax = 4_000;
@@ -21,8 +21,8 @@ function activeBans(pair: KvPair | undefined): Bans {
 
 /** Returns the unexpired bans, grouped by KV key. */
 export async function readBans({ kv }: Client): Promise<ReadonlyMap<string, Bans>> {
-	// Without permission, listing returns an empty list instead of an error. Reading a single key as well makes the
-	// denial visible.
+	// If the token lacks permission, `list` returns an empty list instead of an error. The result of the additional `get`
+	// is unused; it is there because it does fail in that case.
 	const [{ value }] = await Promise.all([kv.list(routeKeys.bans), kv.get(routeKeys.bans)]);
 	return new Map(value.map((pair) => [pair.Key, activeBans(pair)]));
 }
@@ -41,7 +41,7 @@ export async function addBans(client: Client, networks: readonly string[], endMs
 		await changeKey(client, key, (bans) => {
 			for (const network of keyNetworks) bans.set(network, endMs);
 			if (bans.size <= bansPerKeyMax) return;
-			const limit = `the list is limited to about ${keyCount * bansPerKeyMax}; remove some, or ban wider networks`;
+			const limit = `the list is limited to about ${keyCount * bansPerKeyMax} bans; remove some, or ban wider networks`;
 			throw new DiscoError("BANS_TOO_MANY", `banned only ${added} of ${networks.length} networks, because ${limit}`);
 		});
 		added += keyNetworks.length;
@@ -72,7 +72,9 @@ async function changeKey({ kv }: Client, key: string, change: (bans: Bans) => vo
 		const { value: pair } = await kv.get(key);
 		const bans = activeBans(pair);
 		change(bans);
+
 		const options = { cas: pair?.ModifyIndex ?? 0 };
-		if (await (bans.size === 0 ? kv.delete(key, options) : kv.put(key, formatBans(bans, 0), options))) return;
+		const isWritten = await (bans.size === 0 ? kv.delete(key, options) : kv.put(key, formatBans(bans, 0), options));
+		if (isWritten) return;
 	}
 }

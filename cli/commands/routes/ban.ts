@@ -9,6 +9,7 @@ import { columns, oneLine } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 import { addBans, readBans, removeBans } from "./ban-store.ts";
 
+/** Ten years. */
 const durationMsMax = 3_653 * 24 * 3_600_000;
 const flags = { datacenter: serverFlags.datacenter, ...clientFlags };
 
@@ -58,10 +59,15 @@ export const routesUnban = simpleCommand({
 		});
 
 		const removed = previouslyBanned.filter((network) => networks.has(network));
-		const [only] = networks.size === 1 ? [...networks].map(parseCidr) : [];
+
+		// If a single network was specified, mention another ban that overlaps it, because its clients may still be
+		// blocked.
+		const [singleNetwork] = networks.size === 1 ? [...networks].map(parseCidr) : [];
 		const overlapping =
-			only && previouslyBanned.find((network) => !networks.has(network) && networksOverlap(only, parseCidr(network)));
+			singleNetwork &&
+			previouslyBanned.find((network) => !networks.has(network) && networksOverlap(singleNetwork, parseCidr(network)));
 		const remark = overlapping === undefined ? "" : `; ${overlapping} overlaps it and is still banned`;
+
 		if (removed.length === 0)
 			throw new DiscoError("NOT_BANNED", `no ban exists for ${describeNetworks([...networks])}${remark}`);
 
@@ -117,13 +123,14 @@ async function readNetworks(words: readonly string[], io: CommandIo): Promise<re
 }
 
 /**
- * Throws `BAN_REFUSED` if a network overlaps a trusted proxy. Returns warnings about balancers that did not respond or
- * do not support bans.
+ * Throws `BAN_REFUSED` if a network overlaps a trusted proxy, because that would block all clients behind the proxy.
+ * Returns warnings about balancers that did not respond or do not support bans.
  */
 async function checkWithBalancers(client: Client, networks: readonly string[]): Promise<readonly string[]> {
 	const unchecked = "so trusted proxies were not checked";
+	// The request log also reports each balancer's trusted proxies, so query it without any entries.
 	const log = await client.consumers.requests({ limit: 0 }).catch((error: unknown) => {
-		// Bans also work with Consul, which cannot query the balancers.
+		// Consul and older agents cannot query the balancers. Bans still work with them, so this is not an error.
 		if (isHttpStatus(error, 404) || (error instanceof HttpStatusError && error.message.includes("older disco")))
 			return undefined;
 		throw error;

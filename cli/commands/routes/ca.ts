@@ -6,7 +6,7 @@ import { clientFlags, serverFlags, withClient } from "../../input/client-flags.t
 export const routesCa = simpleCommand({
 	usage: "[options]",
 	about:
-		"Print the certificate of the local CA for names that end in .localhost, .test or .internal. It is valid for no other names.",
+		"Print the certificate of the local CA for names that end in .localhost, .test or .internal. The CA is not valid for any other name.",
 	examples: ["disco routes ca > disco-ca.pem"],
 	flags: { datacenter: serverFlags.datacenter, ...clientFlags },
 	async run({ values, rest }, io) {

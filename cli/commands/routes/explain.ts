@@ -23,19 +23,20 @@ export interface RouteMatch {
 }
 
 /**
- * The route schemes that a request can reach. HTTP may be redirected to HTTPS, and an HTTPS connection may be passed
- * through by its server name (SNI).
+ * Maps the scheme of a request to the schemes of the routes that can serve it. An HTTP request may be redirected to
+ * HTTPS, and an HTTPS connection may be passed through by a `tls://` route, based on its server name (SNI).
  */
 const reachableSchemes = { http: ["http", "https"], https: ["https", "tls"], tls: ["tls"], tcp: ["tcp"] } as const;
 
+/** A route with the requested host and port. */
 interface Candidate {
 	readonly route: MergedRoute;
 	readonly address: RouteAddress;
 }
 
 /**
- * Applies the balancers' matching rules to a URL. A URL without a scheme means HTTPS, or HTTP if only HTTP has a route.
- * Error: `ROUTE_INVALID`.
+ * Finds the route that serves a URL, using the same matching rules as the balancers. A URL without a scheme means
+ * HTTPS, or HTTP if only HTTP has a route. Error: `ROUTE_INVALID`.
  */
 export function matchRoutes(url: string, routes: readonly MergedRoute[]): RouteMatch {
 	const requested = parseRequestedAddress(url);
@@ -50,10 +51,12 @@ export function matchRoutes(url: string, routes: readonly MergedRoute[]): RouteM
 		return matchesHost ? [{ route, address }] : [];
 	});
 
-	// If several projects share an address, the first one is shown.
+	// Several projects can share an address, and the first one should be shown. In a map, the last entry for a key wins,
+	// so the list is reversed.
 	const served = candidates.filter(({ route }) => route.State !== "refused").reverse();
 	const winner = matchRoute(new Map(served.map((one) => [routeKey(one.address), one])), requested, schemes);
 
+	// Returns why a route cannot serve the URL at all, or undefined if it could.
 	const explainMismatch = ({ route, address }: Candidate) => {
 		if (route.State === "refused") return route.Problems[0] ?? "it was rejected";
 		if (!`${requested.path}/`.startsWith(`${address.path}/`)) return "its path does not match";
@@ -62,6 +65,7 @@ export function matchRoutes(url: string, routes: readonly MergedRoute[]): RouteM
 		return schemes.includes(address.scheme) ? undefined : `it serves only ${address.scheme}://`;
 	};
 
+	// Returns why a route that could serve the URL lost to the winner.
 	const explainPrecedence = ({ address }: Candidate) => {
 		if (address.host !== winner?.address.host) return "an exact host beats a wildcard";
 		if (address.path !== (winner.route.WholePath ?? winner.address.path)) return "a longer path wins";

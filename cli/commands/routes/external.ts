@@ -3,7 +3,10 @@ import { metaProblem } from "../../../lib/catalog/service-meta.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { externalNode } from "../../../lib/routes/index.ts";
 
-/** A service that runs outside Docker. `meta` holds its routes. */
+/**
+ * A service that runs outside Docker. It is registered in the catalog on a dedicated external node, with one instance
+ * for each URL. `meta` holds its routes, under the keys `route`, `route_2` and so on.
+ */
 export interface ExternalRoute {
 	readonly name: string;
 	readonly urls: readonly string[];
@@ -18,6 +21,7 @@ export function externalRouteOperations({ name, urls, meta }: ExternalRoute): re
 	const [scheme, other] = new Set(targets.map((target) => target.scheme));
 	if (other !== undefined) throw invalidRoute(`all targets must use the same scheme (got ${scheme} and ${other})`);
 
+	// If the targets use HTTPS or h2c, every HTTP route needs a `protocol` option that says so.
 	const routes = Object.keys(meta).filter(
 		(key) => /^route(?:_\d+)?$/.test(key) && !/^(?:tcp|tls):/i.test(meta[key] ?? ""),
 	);
@@ -46,8 +50,11 @@ function parseTarget(url: string) {
 		);
 
 	const pattern = /^(?:(https?|h2c|tcp):\/\/)?(?:([\w.-]{1,253})|\[([\da-f:.]+)\])(?::(\d+))?(\/.*)?$/;
-	const [, scheme = "http", name, v6, givenPort, path = "/"] = pattern.exec(url.trim().toLowerCase()) ?? [];
-	const [Address, port] = [v6 ?? name, givenPort ?? defaultPorts[scheme]];
+	const [, scheme = "http", name, ipv6, explicitPort, path = "/"] = pattern.exec(url.trim().toLowerCase()) ?? [];
+	const Address = ipv6 ?? name;
+	const port = explicitPort ?? defaultPorts[scheme];
+
+	// `URL.canParse` rejects what the pattern lets through: malformed IP addresses, and ports above 65535.
 	if (Address === undefined || !(Number(port) >= 1) || !URL.canParse(`http://${name ?? `[${Address}]`}:${port}`))
 		throw invalidRoute(`${JSON.stringify(url)} is not a target such as http://192.168.1.20:8080 or https://nas.lan`);
 	if (path !== "/")
@@ -61,7 +68,10 @@ export async function externalInstances(client: Client) {
 	return Object.values((await client.catalog.node(externalNode)).value?.Services ?? {});
 }
 
-/** Prepends operations that create the external node and delete every other instance of the named services. */
+/**
+ * Returns `operations`, preceded by operations that create the external node and delete the stale instances. An
+ * instance is stale if it belongs to one of the named services and `operations` does not mention it.
+ */
 export async function withStaleInstancesRemoved(
 	client: Client,
 	names: readonly string[],

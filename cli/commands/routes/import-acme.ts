@@ -13,8 +13,8 @@ interface Context {
 }
 
 /**
- * Imports all usable certificates from Traefik's `acme.json`, all or nothing, and returns the lines to print. Errors:
- * `IMPORT_INVALID`, and those of `storeImport`.
+ * Imports all usable certificates from Traefik's `acme.json` atomically. Returns the report lines for the imported and
+ * the skipped certificates. Errors: `IMPORT_INVALID`, and those of `storeImport`.
  */
 export async function importAcme(
 	document: unknown,

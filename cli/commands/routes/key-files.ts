@@ -3,8 +3,9 @@ import { join } from "node:path";
 import type { CommandIo } from "../../command.ts";
 
 /**
- * Returns the key file configured by the balancer's environment variables, or else the default locations for
- * disco-edge, disco-all and a standalone balancer.
+ * Returns the paths at which to look for the balancer's key file, which encrypts the private keys of certificates. This
+ * is the path configured by the balancer's environment variables, or else the default locations for disco-edge,
+ * disco-all and a standalone balancer.
  */
 export function defaultKeyFiles(env: CommandIo["env"]): readonly string[] {
 	const [file, dir] = [env["DISCO_KEY_FILE"]?.trim(), env["DISCO_BALANCER_DATA_DIR"]?.trim()];

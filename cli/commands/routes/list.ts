@@ -17,9 +17,9 @@ const localRoutesAgeMsMax = 10_000;
 export const routesList = simpleCommand({
 	usage: "[options] [URL]",
 	about: `Print the routes of all balancers with their certificates, problems and warnings, or explain which route matches a URL. Exits with 2
-if there is a problem. The subcommands add and remove manage routes to hosts outside Docker, options defines option sets, import reads
-Traefik's files, reserve and release decide who may use a host, and ca prints the CA for local names. log shows why requests
-failed, and ban, unban and bans keep clients out. move points a database's internal name at another instance.`,
+if there is a problem. Use add and remove to manage routes to hosts outside Docker, options to define option sets, import to read
+Traefik's files, reserve and release to decide who may use a host, and ca to print the CA for local names. Use log to see why requests
+failed, ban, unban and bans to keep clients out, and move to point a database's internal name at another instance.`,
 	examples: [
 		"disco routes",
 		"disco routes https://shop.example.com/cart",
@@ -39,13 +39,13 @@ failed, and ban, unban and bans keep clients out. move points a database's inter
 		for (const { Host, RoutesLeftOut = 0 } of balancers) {
 			if (RoutesLeftOut > 0)
 				io.stderr(
-					`The balancer on ${oneLine(Host)} has ${RoutesLeftOut} more routes; "disco-template status" lists them all.\n`,
+					`The balancer on ${oneLine(Host)} has ${RoutesLeftOut} more routes; run "disco-template status" to list them all.\n`,
 				);
 		}
 
 		if (balancers.length === 0 && problems.length === 0)
 			io.stderr(
-				'No balancer is reporting, or the token lacks permission to read its agent. "disco-template balancer" starts a balancer.\n',
+				'No balancer is reporting, or the token lacks permission to read its agent. Run "disco-template balancer" to start a balancer.\n',
 			);
 		const isHealthy = balancers.length > 0 && problems.length === 0;
 
@@ -53,7 +53,8 @@ failed, and ban, unban and bans keep clients out. move points a database's inter
 		if (url !== undefined) {
 			const match = await checkFirewall(matchRoutes(url, routes), io);
 			if (json) io.stdout(jsonText(match));
-			// The route may exist although no balancer reports it.
+			// While a balancer is missing or unhealthy, the route may exist without being reported, so do not claim that
+			// there is none.
 			else if (match.Route === null && !isHealthy) io.stdout(`Cannot determine which route serves ${oneLine(url)}.\n`);
 			else io.stdout(formatRouteMatch(match, Date.now()));
 			return isHealthy && match.Route?.State === "ok" ? 0 : problemsExitCode;
@@ -66,7 +67,7 @@ failed, and ban, unban and bans keep clients out. move points a database's inter
 	},
 });
 
-/** Checks the firewall if the matched route is internal to a project. */
+/** If the matched route is a project's internal name, checks that no firewall keeps the containers from reaching it. */
 async function checkFirewall(match: RouteMatch, { env }: CommandIo): Promise<RouteMatch> {
 	if (match.Route?.Project === undefined) return match;
 	const { withFirewallCheck } = await import("./firewall-check.ts");
@@ -87,15 +88,16 @@ async function readRoutes(client: Client): Promise<RoutesState> {
 			Balancers: balancers = [],
 			Problems: all,
 		} = await readVerdict(client, { routes: true });
-		// Without a leader, only the queried agent's balancers are known. An empty list may also mean that the token lacks
-		// permission.
+		// Report only the problems that affect the list of routes: those of the balancers, a missing leader (then only the
+		// queried agent's balancers are known), and a limited token if it may be the reason for an empty list.
 		const codes = [...balancerCodes, "no-leader", ...(routes.length === 0 ? ["token-limited"] : [])];
 		return { routes, balancers, problems: all.filter(({ Code }) => codes.includes(Code)).map(formatProblem) };
 	} catch (error) {
 		if (!isHttpStatus(error, 404)) throw error;
 	}
 
-	// Agents up to 0.3.0 do not have the verdict endpoint.
+	// The agent returned 404: versions up to 0.3.0 do not have the verdict endpoint, so read the balancers' reports
+	// directly.
 	const balancers = findBalancers(await client.consumers.tools());
 	const problems = balancers
 		.filter(({ Ready }) => !Ready)
@@ -104,8 +106,8 @@ async function readRoutes(client: Client): Promise<RoutesState> {
 }
 
 /**
- * Falls back to the report that the balancer in this disco-edge container writes while it has no quorum. Rethrows the
- * agent's error if no recent report exists.
+ * Handles an error from the agent by falling back to a local file. The balancer in this disco-edge container writes its
+ * routes to that file while the cluster has no quorum. Rethrows the error if the file is missing or outdated.
  */
 function readLocalRoutes(error: unknown): RoutesState {
 	const path = `${edgeBalancerDir}/${localRoutesFile}`;

@@ -20,7 +20,7 @@ type Print = (requests: readonly LoggedRequest[]) => void;
 
 export const routesLog = simpleCommand({
 	usage: "[options] [HOST[/PATH]]",
-	about: `Print the failed and rejected requests of all balancers with their causes. Each balancer keeps its last ${loggedRequestsMax}, without query strings.`,
+	about: `Print the failed and rejected requests of all balancers with their causes. Each balancer keeps the last ${loggedRequestsMax} of them, without query strings.`,
 	examples: ["disco routes log", "disco routes log shop.example.com/pay", "disco routes log -follow shop.example.com"],
 	flags: {
 		follow: { kind: "bool", aliases: ["f"], usage: "Keep running, and print all requests, including successful ones" },
@@ -31,8 +31,9 @@ export const routesLog = simpleCommand({
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 1, "at most one HOST");
 
-		// A URL that was copied from a browser may have a port and a query string.
+		// Strip the port and the query string, which a URL that was copied from a browser may have.
 		const address = (rest[0] ?? "").replace(/[?#].*/s, "").replace(/^((?:https?:\/\/)?[^/:]+):\d+/, "$1");
+		// The host is redundant in the table if the user selected a single host.
 		const showsHost = address === "" || parseRouteAddress(address).host.startsWith("*");
 		const print: Print = values.json
 			? (requests) => io.stdout(requests.map((each) => `${JSON.stringify(each)}\n`).join(""))
@@ -72,6 +73,7 @@ async function follow(
 
 	const { signal, release } = untilSignals();
 	let [after, printedNotices] = [first.Cursor, logNotices(first)];
+	// Prints only the notices that are new since the previous poll.
 	const notify = (notices: readonly string[]) => {
 		for (const notice of notices) if (!printedNotices.includes(notice)) io.stderr(`${oneLine(notice)}\n`);
 		printedNotices = notices;
@@ -81,6 +83,7 @@ async function follow(
 	try {
 		while (!signal.aborted) {
 			const log = await client.consumers.requests({ address, after, follow: true, signal }).catch((error: unknown) => {
+				// Retry if the request failed, unless the token lacks permission.
 				if (!isClientError(error) || isHttpStatus(error, 403)) throw error;
 				if (!signal.aborted) notify([`Failed to read the log: ${error.message}; retrying.`]);
 			});
@@ -102,8 +105,10 @@ async function follow(
  * ones.
  */
 function createTablePrinter(io: CommandIo, showsHost: boolean): Print {
+	// Holds the header row until it has been printed. `splice` removes it, so that it is printed only once.
 	const titles = [["TIME", "CLIENT", "REQUEST", "STATUS", "TIME", "INSTANCE", "CAUSE"]];
 	const widths: number[] = [];
+
 	return (requests) => {
 		if (requests.length === 0) return;
 		const rows = [...titles.splice(0), ...requests.map((request) => formatRow(request, showsHost).map(oneLine))];
@@ -118,6 +123,7 @@ function createTablePrinter(io: CommandIo, showsHost: boolean): Print {
 function formatRow(request: LoggedRequest, showsHost: boolean): string[] {
 	const { Time, Client: client, Method, Host, Path, Status, DurationMs, Instance, Cause } = request;
 	const time = new Date(Time);
+	// Prefix the time with a date such as "Mar 05 ", unless the request is from today.
 	const day = time.toDateString() === new Date().toDateString() ? "" : time.toDateString().slice(4, 11);
 	const requestLine = Method === "" ? Host : `${Method} ${showsHost ? Host : ""}${Path}`;
 

@@ -21,7 +21,7 @@ an instance's ID. Open connections stay on the previous instance, and no data is
 		if (address.scheme !== "tcp" || address.host === "")
 			throw new DiscoError(
 				"ROUTE_INVALID",
-				`only an address such as tcp://db.internal:5432 can be moved; "disco routes reserve" assigns a host to another service`,
+				`only an address such as tcp://db.internal:5432 can be moved; run "disco routes reserve" to assign a host to another service`,
 			);
 
 		await withClient(values, io, async (client) => {
@@ -29,6 +29,7 @@ an instance's ID. Open connections stay on the previous instance, and no data is
 			const { route, primary, title, obstacle } = selectInstance(await readCandidates(client, routes), wanted, text);
 			if (obstacle !== undefined) throw new DiscoError("ROUTE_REFUSED", `cannot move ${text} to ${title}: ${obstacle}`);
 
+			// The balancers send connections to the instance that the address's owner record names as `Primary`.
 			const { Service, Project = "-" } = route;
 			const key = ownerKey(placeName({ ...address, scope: Project }));
 			await client.kv.put(key, JSON.stringify({ Service, Address: text, Project, Primary: primary }));
@@ -68,18 +69,20 @@ async function readCandidates(client: Client, routes: readonly MergedRoute[]) {
 	return candidates;
 }
 
-/** Returns the reason why the balancers would not pin the name to an instance with this metadata, if there is one. */
+/** Returns why the balancers would not pin the name to an instance with this metadata, or undefined if they would. */
 function findObstacle({ Address, Cause, Options, Problems }: MergedRoute, meta: Readonly<Record<string, string>>) {
 	if (Cause === "reserved") return Problems[0];
 	if (Options.some((option) => /^(?:balance|failover)\b/.test(option)))
 		return "with ROUTE_BALANCE or ROUTE_FAILOVER, the name is not pinned to a single instance";
 
+	// Look for a route key that contains this address and has weight 0, such as `route_2` with `route_2_weight`.
 	const isStandby = Object.entries(meta).some(
 		([key, value]) => value.toLowerCase().includes(Address) && meta[`${key}_weight`] === "0",
 	);
 	return isStandby ? "it has ROUTE_WEIGHT=0; remove that label first" : undefined;
 }
 
+/** Returns the candidate that the user's name refers to. Fails unless there is exactly one. */
 function selectInstance(candidates: Awaited<ReturnType<typeof readCandidates>>, wanted: string, address: string) {
 	const matching = candidates.filter(({ names }) => names.includes(wanted));
 	const [only] = matching;

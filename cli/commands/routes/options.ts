@@ -15,8 +15,8 @@ import { clientFlags, serverFlags, withClient } from "../../input/client-flags.t
 const flags = { datacenter: serverFlags.datacenter, ...clientFlags };
 
 /**
- * Matches the sets that an import adds to `default`. They may protect every route, so changing another option must not
- * drop them.
+ * Matches the names of the option sets that a Traefik import adds to the `use` line of the `default` set. They may
+ * protect every route, so they are preserved when the user replaces the `default` set.
  */
 const importedSetPattern = /^(?:traefik-entry-points|traefik-catch-all|tls-default)$/;
 
@@ -39,7 +39,8 @@ const list = simpleCommand({
 			const text = decodeText(kvBytes(pair), pair.Key);
 			const { problem } = parseSet(text);
 
-			// Hide the values of request headers, because they often carry secrets for the application.
+			// Omit a stored `problem=` line, because the problem is printed last. Hide the values of request headers, because
+			// they often carry secrets for the application.
 			const lines = optionSetLines(text).flatMap((line) =>
 				line.startsWith("problem=") ? [] : line.replace(/^(\s*(?:route.)?request.header[^=]*=)\s*\S.*/i, "$1<hidden>"),
 			);
@@ -48,7 +49,7 @@ const list = simpleCommand({
 			const all = [
 				pair.Key.slice(routeKeys.options.length),
 				...lines,
-				...(problem ? [`Disables its routes: ${problem}`] : []),
+				...(problem ? [`Routes that use this set are disabled: ${problem}`] : []),
 			];
 			io.stdout(`${all.map(showInvisible).join("\n  ")}\n`);
 		}
@@ -76,11 +77,13 @@ const set = simpleCommand({
 		await withClient(values, io, async ({ kv }) => {
 			const previous = decodeText((await kv.raw(key)).value ?? new Uint8Array(), key);
 
-			const kept =
-				(name === defaultSet && parseSet(previous).options.use?.filter((each) => importedSetPattern.test(each))) || [];
-			if (kept.length > 0) options.set("use", [...new Set([...kept, ...(parsed.use ?? [])])].join(","));
+			const previousUses = name === defaultSet ? (parseSet(previous).options.use ?? []) : [];
+			const importedSets = previousUses.filter((each) => importedSetPattern.test(each));
+			if (importedSets.length > 0) options.set("use", [...new Set([...importedSets, ...(parsed.use ?? [])])].join(","));
+
 			await kv.put(key, formatOptionSet(options));
-			if (kept.length > 0) io.stdout(`Kept use=${kept.join(",")} from the import; to drop it, delete the set first\n`);
+			if (importedSets.length > 0)
+				io.stdout(`Kept use=${importedSets.join(",")} from the import; to drop it, delete the set first\n`);
 
 			const dropped = (previous.match(/^\w+(?==)/gm) ?? []).filter((option) => !options.has(option));
 			if (dropped.length > 0) io.stderr(`Warning: the set no longer contains ${dropped.join(", ")}\n`);
@@ -134,7 +137,8 @@ const group = commandGroup("Define route options once for all machines.", {
 export const routesOptions: Command = {
 	...group,
 	run(args, io, path) {
-		const [word = "-"] = args;
-		return (word.startsWith("-") && !isHelp(word) ? list : group).run(args, io, path);
+		const [firstArgument = "-"] = args;
+		const omitsSubcommand = firstArgument.startsWith("-") && !isHelp(firstArgument);
+		return (omitsSubcommand ? list : group).run(args, io, path);
 	},
 };

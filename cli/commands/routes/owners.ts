@@ -18,7 +18,10 @@ function matchesAddress(text: string, address: RouteAddress): boolean {
 	return text !== "" && placeName(parseRouteAddress(text)) === placeName(address);
 }
 
-/** Removes a route that has no instances left by deleting its owner record. Returns false if no such route exists. */
+/**
+ * Removes a route that has no instances left, by deleting its owner record (the KV entry that records which service
+ * owns the address). Returns false if no such route exists, or if the record has changed in the meantime.
+ */
 export async function removeVacantRoute(
 	client: Client,
 	address: RouteAddress,
@@ -41,7 +44,10 @@ export async function removeVacantRoute(
 	return record !== undefined && client.kv.delete(record.key, { cas: record.cas });
 }
 
-/** Releases the internal names that are pinned to containers on permanently removed machines. */
+/**
+ * Releases the internal names that are pinned to a container (their primary) on a permanently removed machine, so that
+ * another instance can take over.
+ */
 export async function releasePrimaries(client: Client, isGone: (node: string) => boolean): Promise<void> {
 	for (const { key, cas, owner } of await readOwners(client)) {
 		if (owner.Primary !== undefined && isGone(owner.Primary.Node)) await client.kv.delete(key, { cas });

@@ -17,7 +17,7 @@ export const routesRenew = simpleCommand({
 		if (isLocalName(host)) {
 			throw new DiscoError(
 				"NO_CERTIFICATE",
-				`${host} gets a new certificate from the local CA whenever a balancer starts; disco cluster rotate routes replaces that CA`,
+				`${host} gets a new certificate from the local CA whenever a balancer starts; run disco cluster rotate routes to replace that CA`,
 			);
 		}
 
@@ -27,14 +27,14 @@ export const routesRenew = simpleCommand({
 		if (subjects.length === 0 && !hasImports) {
 			throw new DiscoError(
 				"NO_CERTIFICATE",
-				`no ordered certificate for ${host} was found; disco routes shows the state of each host. To renew your own certificate, replace its files`,
+				`no ordered certificate for ${host} was found; run disco routes to see the state of each host. To renew your own certificate, replace its files`,
 			);
 		}
 
 		for (const subject of subjects) io.stdout(`Renewal requested: ${subject}\n`);
 		if (hasImports)
 			io.stdout(`If an imported certificate serves ${host}, a new one will now be ordered to replace it.\n`);
-		io.stdout("disco routes shows the result.\n");
+		io.stdout("Run disco routes to see the result.\n");
 		return 0;
 	},
 });

@@ -22,9 +22,9 @@ export const checkFlags = {
 } as const satisfies FlagSpecs;
 
 /**
- * Builds the check that the options describe, or returns undefined if there is none. `host` returns the address at
- * which clients reach the service. An empty value is an error, because a service without its check would count as
- * healthy.
+ * Builds the check that the options describe, or returns undefined if there is none. `getHost` returns the address at
+ * which clients reach the service. An empty `-check-http` or `-check-tcp` is an error instead of being ignored, because
+ * a service without its check would count as healthy.
  */
 export async function buildCheck(
 	values: ParsedFlags<typeof checkFlags>["values"] & { readonly port?: number },
@@ -51,7 +51,7 @@ async function resolveHttpUrl(given: string, port: number | undefined, host: () 
 	if (/^https?:\/\//i.test(given) && URL.canParse(given)) return given;
 	if (!given.startsWith("/"))
 		throw invalidArgument(
-			`option -check-http: "${given}" is not a path such as /health, or an http:// or https:// URL`,
+			`option -check-http: invalid value "${given}"; expected a path such as /health, or an http:// or https:// URL`,
 		);
 	if (!port) throw invalidArgument(`-check-http ${given} needs -port; alternatively, specify a full URL`);
 	return `http://${hostPort(await host(), port)}${given}`;
@@ -60,7 +60,8 @@ async function resolveHttpUrl(given: string, port: number | undefined, host: () 
 async function resolveTcpTarget(given: string, host: () => Promise<string>): Promise<string> {
 	const [, givenHost = "", digits] = /^(?:(\[[^\]]+\]|[^\s:/]*):)?(\d{1,5})$/.exec(given) ?? [];
 	const port = Number(digits);
-	if (!(port >= 1 && port <= 65_535)) throw invalidArgument(`option -check-tcp: "${given}" is not a port or host:port`);
+	if (!(port >= 1 && port <= 65_535))
+		throw invalidArgument(`option -check-tcp: invalid value "${given}"; expected a port or host:port`);
 	return givenHost === "" ? hostPort(await host(), port) : given;
 }
 

@@ -54,6 +54,7 @@ export const servicesDeregister = simpleCommand({
 			for (const { id, token } of definitions.checks) {
 				if (values.node !== undefined)
 					io.stderr(`Warning: with -node, check "${id}" is removed only together with its service\n`);
+				// The check may already have been removed together with its service.
 				else if (Object.hasOwn(await client.agent.checks(tokenOptions(token)), id)) {
 					await client.agent.deregisterCheck(id, tokenOptions(token));
 					io.stdout(`Removed check: ${id}\n`);

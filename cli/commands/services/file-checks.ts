@@ -48,9 +48,11 @@ async function removeOldChecks(
 	const options = tokenOptions(token);
 
 	for (const { CheckID: id, ServiceID } of Object.values(await client.agent.checks(options))) {
-		// The IDs of the agent's own checks, such as maintenance, start with an underscore.
+		// Skip checks of other services, checks that are still defined, and the agent's built-in checks (such as
+		// maintenance), whose IDs start with an underscore.
 		if (ServiceID !== serviceId || wanted.has(id) || id.startsWith("_")) continue;
 
+		// A generated ID is `service:ID` or `service:ID:N`.
 		const isGenerated = [id, id.replace(/:\d+$/, "")].includes(`service:${serviceId}`);
 		if (isGenerated) {
 			await client.agent.deregisterCheck(id, options);

@@ -36,8 +36,8 @@ export function tokenOptions(token: string): { readonly token?: string } {
 }
 
 /**
- * Throws if an argument is not an existing file or directory. Users often pass a service name by mistake, so the error
- * suggests `flag`.
+ * Throws if an argument is not an existing file or directory. Users often pass a service's name or ID by mistake, so
+ * the error suggests using `flag` (such as `-name`) instead.
  */
 export function requireFiles(paths: readonly string[], flag: string): void {
 	for (const path of paths) {
@@ -118,9 +118,10 @@ function loadFragments(path: string, warn: (text: string) => void): ReturnType<t
 	try {
 		return readFragments(path, undefined, warn);
 	} catch (error) {
-		// These errors mean that the file holds an API request body, without the enclosing block that configuration files
-		// need.
+		// An unknown top-level key such as `name` means that the file holds an API request body, without the enclosing
+		// `service` block that configuration files need. Add a hint in that case.
 		if (!/unknown key "(?:name|id|port)"/i.test(errorMessage(error))) throw error;
+
 		throw new DiscoError(
 			"SERVICE_INVALID",
 			`${errorMessage(error)}\nWrap the definition in service { ... }, or {"service": {...}} in JSON`,

@@ -9,7 +9,10 @@ import {
 } from "../../../lib/api/index.ts";
 import { extractCause, type ServiceCounts } from "../../../lib/api/verdict/service-rows.ts";
 
-/** The label that is printed for each instance state. */
+/**
+ * The label that is printed for each instance state, from worst to best. `none` means that the instance has no checks
+ * of its own.
+ */
 const stateLabels = {
 	critical: "DOWN",
 	warning: "warning",
@@ -71,12 +74,11 @@ type Check = ServiceEntry["Checks"][number];
 const checkState = ({ CheckID, Status }: Check) => stateOfCheck(CheckID, Status);
 
 function instanceState(checks: readonly Check[]): HealthState {
-	return worstOf(
-		checks.map(checkState),
-		checks.some(({ ServiceID }) => ServiceID !== ""),
-	);
+	const hasServiceCheck = checks.some(({ ServiceID }) => ServiceID !== "");
+	return worstOf(checks.map(checkState), hasServiceCheck);
 }
 
+/** Returns the checks that are not passing, worst first. */
 function failingChecks(checks: readonly Check[]): readonly Check[] {
 	return checks
 		.filter(({ Status }) => Status !== "passing")

@@ -5,12 +5,12 @@ import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { fittedColumns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 
-/** The states from best to worst. A service has the state of its worst check. */
+/** A service has the status of its worst check. */
 const states = ["passing", "warning", "critical"];
 
 export const servicesList = simpleCommand({
 	usage: "[options]",
-	about: `Print the services that are registered with the agent, with their IDs, addresses and health. "disco services" lists the services in the whole
+	about: `Print the services that are registered with the agent, with their IDs, addresses and health. Run "disco services" to list the services in the whole
 datacenter.`,
 	examples: ["disco services list", "disco services list -format=json | jq -r '.[].ID'"],
 	flags: { ...formatFlags, ...clientFlags },

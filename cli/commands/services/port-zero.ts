@@ -10,8 +10,8 @@ import type { RoutedService } from "./text.ts";
 const servicesMax = 50;
 
 /**
- * Returns a warning if one of the service's containers has neither a published port nor a route, and so cannot be
- * reached.
+ * Returns a warning if one of the service's containers has neither a published port nor a route. Such a container is
+ * registered with its machine's address and port 0, and cannot be reached.
  */
 export function portZeroWarnings({ name, routes }: RoutedService, entries: readonly ServiceEntry[]): readonly string[] {
 	const unreachable = entries.find(
@@ -20,6 +20,7 @@ export function portZeroWarnings({ name, routes }: RoutedService, entries: reado
 	);
 	if (unreachable === undefined || routes.length > 0) return [];
 
+	// The registrator's service IDs end in the container's port. If that is 0 too, there is no port to publish.
 	const [, innerPort = "<port>"] = /:(\d+)$/.exec(unreachable.Service.ID) ?? [];
 	return innerPort === "0" ? [] : [oneLine(portZeroAdvice(name, unreachable.Node.Address, innerPort))];
 }

@@ -24,12 +24,12 @@ export const servicesRegister = simpleCommand({
 		address: { kind: "string", usage: "Address of the service (default: the node's)", placeholder: "address" },
 		id: { kind: "string", usage: "ID of the service (default: its name)", placeholder: "id" },
 		kind: { kind: "string", usage: "Kind of the service", placeholder: "kind" },
-		meta: { kind: "list", usage: "Metadata; may be repeated", placeholder: "key=value" },
+		meta: { kind: "list", usage: "Metadata; can be repeated", placeholder: "key=value" },
 		name: { kind: "string", usage: "Name of the service", placeholder: "name" },
 		port: { kind: "int", usage: "Port of the service", placeholder: "port" },
 		socket: { kind: "string", usage: "Unix socket of the service", placeholder: "path" },
-		tag: { kind: "list", usage: "Tag; may be repeated", placeholder: "tag" },
-		"tagged-address": { kind: "list", usage: "Additional address; may be repeated", placeholder: "name=address:port" },
+		tag: { kind: "list", usage: "Tag; can be repeated", placeholder: "tag" },
+		"tagged-address": { kind: "list", usage: "Additional address; can be repeated", placeholder: "name=address:port" },
 		...checkFlags,
 		...clientFlags,
 	},
@@ -37,6 +37,7 @@ export const servicesRegister = simpleCommand({
 	async run({ values, rest }, io) {
 		const { address, id, kind, meta, name, port, socket, tag } = values;
 		const tagged = values["tagged-address"];
+		// Any flag other than the connection flags describes a service.
 		const fromOptions = Object.keys(values).some((each) => !Object.hasOwn(clientFlags, each));
 
 		if (fromOptions && rest.length > 0) {
@@ -48,7 +49,8 @@ export const servicesRegister = simpleCommand({
 		if (fromOptions && (name ?? "") === "")
 			throw new DiscoError("ARGUMENT_INVALID", "the service has no name; specify one with -name");
 		requireFiles(rest, "-name");
-		// Consul accepts invalid addresses and ports, even though no client can use them.
+		// Consul accepts invalid addresses and ports, even though no client can use them, so DISCO_COMPAT=1 skips this
+		// check.
 		if (!isCompatible(io)) requireReachable(address, port);
 
 		const registration: AgentServiceRegistration & { readonly Kind?: string; readonly SocketPath?: string } = {

@@ -100,11 +100,11 @@ it.each([
 });
 
 it.each([
-	[{ "check-http": "" }, "is not a path"],
-	[{ "check-http": "localhost:80/up" }, "is not a path"],
+	[{ "check-http": "" }, "expected a path"],
+	[{ "check-http": "localhost:80/up" }, "expected a path"],
 	[{ "check-http": "/up" }, "needs -port"],
-	[{ "check-tcp": "" }, "is not a port"],
-	[{ "check-tcp": "h:70000" }, "is not a port"],
+	[{ "check-tcp": "" }, "expected a port"],
+	[{ "check-tcp": "h:70000" }, "expected a port"],
 	[{ "check-tcp": "1", "check-http": "/" }, "either"],
 	[{ "check-interval": 1 }, "needs -check-http"],
 	[{ "check-tcp": "1", "check-interval": 0 }, "greater than 0"],

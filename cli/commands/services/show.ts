@@ -26,8 +26,8 @@ const limit = { timeoutMs: 3_000 };
 const hiddenWarning = "access control hides some services or instances from this token";
 
 /**
- * Prints all services, or the instances of the service `name`. `otherwise` is the advice to print if the name is
- * unknown and no service has a similar one.
+ * Prints all services, or the instances of the service `name`. `fallbackAdvice` is printed if the name is unknown and
+ * no service has a similar name.
  */
 export function showServices(
 	name: string | undefined,
@@ -49,11 +49,12 @@ export function showServices(
 	return withClient(values, io, async (client, read) => {
 		if (name === undefined) {
 			const { counts, isFiltered } = await readCounts(client, read);
-			const { lost, routed, hasBalancers } = await readContext(client, warn);
-			const services = buildServiceRows(counts, lost).map(routed);
+			const { lost, withRoutes, hasBalancers } = await readContext(client, warn);
+			const services = buildServiceRows(counts, lost).map(withRoutes);
 
 			if (isFiltered) warn(hiddenWarning);
 			if (json) io.stdout(jsonText(services.map(serviceJson)));
+			// If ACLs hide every service, skip the list, because it would wrongly say that no services exist.
 			else if (services.length > 0 || !isFiltered) io.stdout(formatServiceList(services, width));
 			if (hasBalancers) for (const text of await readPortZeroWarnings(client, services, read)) warn(text);
 			return 0;
@@ -62,14 +63,14 @@ export function showServices(
 		const { value: entries, filteredByAcls } = await client.health.service(name, read);
 		const context = await readContext(client, warn);
 
-		// Service names are case-insensitive in the catalog.
+		// Service names are case-insensitive in the catalog, so use the spelling with which the service was registered.
 		const canonicalName = entries[0]?.Service.Service ?? name;
 		const lost = context.lost.filter(({ Services }) => Services.includes(canonicalName));
-		const row = buildServiceRows(entries.length === 0 ? [] : [summarizeService(canonicalName, entries)], lost).find(
-			(each) => each.name === canonicalName,
-		);
+		const summaries = entries.length === 0 ? [] : [summarizeService(canonicalName, entries)];
+		const row = buildServiceRows(summaries, lost).find((each) => each.name === canonicalName);
 
 		if (row === undefined) {
+			// `missing` is undefined if the service is in the catalog. Its instances must then be hidden by ACLs.
 			const missing = await describeMissingService(client, name, { read, otherwise });
 			throw new DiscoError(
 				"SERVICE_UNKNOWN",
@@ -78,7 +79,7 @@ export function showServices(
 		}
 
 		if (filteredByAcls) warn(hiddenWarning);
-		const service = context.routed(row);
+		const service = context.withRoutes(row);
 		const instances = listInstances(entries);
 
 		if (json) io.stdout(jsonText({ ...serviceJson(service), Instances: instances }));
@@ -88,7 +89,10 @@ export function showServices(
 	});
 }
 
-/** Reads how many instances of each service are healthy. A Consul agent needs one request per service. */
+/**
+ * Reads how many instances of each service are healthy. Consul's summaries do not include these counts, so with Consul
+ * this takes one request per service.
+ */
 async function readCounts(
 	client: Client,
 	read: ReadOptions,
@@ -103,18 +107,21 @@ async function readCounts(
 	return { counts: counts.filter(({ InstanceCount }) => InstanceCount > 0), isFiltered: filteredByAcls === true };
 }
 
-/** Reads the lost servers and the routes. If that fails, it warns and continues without them. */
+/**
+ * Reads the lost servers (failed servers that were removed from the cluster) and the routes. If a request fails, it
+ * warns and continues without that information.
+ */
 async function readContext(
 	client: Client,
 	warn: (text: string) => void,
 ): Promise<{
 	readonly lost: readonly LostServer[];
 	readonly hasBalancers: boolean;
-	readonly routed: (row: ServiceRow) => RoutedService;
+	readonly withRoutes: (row: ServiceRow) => RoutedService;
 }> {
 	const warnAndSkip = (subject: string) => (error: unknown) => {
 		const fallback = fallbackOnFailure([])(error);
-		// Consul, and agents with `-compat`, do not know about balancers.
+		// A 404 needs no warning: it comes from Consul or from an agent that runs with `-compat`, which have no balancers.
 		if (!isHttpStatus(error, 404))
 			warn(
 				`failed to read ${subject}: ${isHttpStatus(error, 403) ? "the token lacks permission" : errorMessage(error)}`,
@@ -136,7 +143,7 @@ async function readContext(
 	return {
 		lost,
 		hasBalancers: balancers.length > 0,
-		routed: (row) => ({ ...row, routes: (routes.get(row.name) ?? []).toSorted() }),
+		withRoutes: (row) => ({ ...row, routes: (routes.get(row.name) ?? []).toSorted() }),
 	};
 }
 

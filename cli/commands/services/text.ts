@@ -63,6 +63,7 @@ export function formatServiceDetails(
 
 	const blocks = [
 		wrapText(`${oneLine(name)} is ${state === "maint" ? "in maintenance" : state}: ${serving}.`, { indent: "", width }),
+		// `Instances: 0` omits the server's instance count, which covers all services and not just this one.
 		lost.map((each) => formatLostServer({ ...each, Instances: 0 }, { width, nowMs })).join(""),
 		formatInstances(instances, width),
 		routes.length === 0 ? "" : wrapWithLabel("Routes: ", oneLine(routes.join(", ")), width),

@@ -2,8 +2,8 @@ import { consulRecordNames, consulSkippable } from "../../../lib/formats/consul-
 import { Reader, readValue, type Value } from "../../../lib/msgpack/index.ts";
 
 /**
- * Reads the records of a state written by Consul: a header, followed by a type byte and a msgpack value for each
- * record.
+ * Reads the records of a snapshot's state that was written by Consul. The state consists of a header, followed by a
+ * type byte and a msgpack value for each record.
  */
 export function* consulRecords(
 	state: Uint8Array,
@@ -12,6 +12,7 @@ export function* consulRecords(
 	readValue(header);
 
 	for (let at = header.offset; at < state.length; ) {
+		// The type byte also carries a flag that tells older versions of Consul to skip the record.
 		const type = (state[at] ?? 0) & ~consulSkippable;
 		const reader = new Reader(state, at + 1);
 		const value = readValue(reader);

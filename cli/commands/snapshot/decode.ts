@@ -26,9 +26,13 @@ are base64-encoded. The command does not contact an agent.`,
 	},
 });
 
-/** Fields that contain bytes. Other raw values are text. */
+/**
+ * Consul's msgpack encodes both text and binary data as raw bytes. These fields are binary, and are printed in base64.
+ * All others are decoded as text.
+ */
 const byteFields = new Set(["Value", "Peers", "Payload"]);
 
+/** Converts a msgpack value so that it can be printed as JSON. `field` is the name of the field that contains it. */
 function toEncodable(value: Value, field = ""): Encodable {
 	if (value instanceof Uint8Array) {
 		const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength);

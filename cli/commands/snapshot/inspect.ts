@@ -4,6 +4,10 @@ import { consulRecords } from "./consul-records.ts";
 import { readSnapshot, type SnapshotMeta } from "./read-snapshot.ts";
 import { isDiscoState, readKvKey, stateRecords } from "./state-records.ts";
 
+/**
+ * The total size in bytes (`Sum`) and the number of the records of one type or key prefix. The field names are those of
+ * the JSON output.
+ */
 interface Sum {
 	readonly Name: string;
 	Sum: number;
@@ -23,7 +27,7 @@ export const snapshotInspect = simpleCommand({
 		kvdetails: { kind: "bool", usage: "Print the space used by each key prefix" },
 		kvfilter: {
 			kind: "string",
-			usage: "With -kvdetails: only keys that start with this prefix",
+			usage: "With -kvdetails: include only keys that start with this prefix",
 			placeholder: "prefix",
 		},
 	},
@@ -56,7 +60,7 @@ function* readRecords(state: Uint8Array, withKeys: boolean) {
 
 	for (const { name, sizeBytes, value } of consulRecords(state)) {
 		const key = withKeys && name === "KVS" ? (value as { readonly Key?: unknown }).Key : undefined;
-		// Consul encodes strings as raw bytes.
+		// Consul encodes strings as raw bytes, so the key may have to be decoded.
 		yield {
 			name,
 			sizeBytes,

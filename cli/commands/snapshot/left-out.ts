@@ -26,7 +26,7 @@ export interface UnusableRecord {
 	readonly advice: string;
 }
 
-/** Maximum number of names in one line. */
+/** Maximum number of names that one warning lists. */
 const namesMax = 5;
 
 /**
@@ -50,6 +50,10 @@ export function findUnusableRecords(state: Uint8Array): readonly UnusableRecord[
 	});
 }
 
+/**
+ * Yields the reasons why a record will not work in disco. Each text is later completed with the names of the affected
+ * records.
+ */
 function* findCauses(type: string, value: Value): Generator<UnusableRecord> {
 	if (type === "ACLAuthMethod") yield* authMethodCauses(value);
 	if (type !== "ACLToken" && type !== "ACLRole") return;
@@ -76,12 +80,14 @@ function* authMethodCauses(method: Value): Generator<UnusableRecord> {
 		return;
 	}
 
-	// Consul ignores the case of these keys.
+	// Consul ignores the case of the configuration's keys, so look them up case-insensitively.
 	const config = Object.entries(asMap(fieldOf(method, "Config")));
-	const setting = (wanted: string) => config.find(([key]) => key.toLowerCase() === wanted)?.[1];
+	const setting = (lowercaseName: string) => config.find(([key]) => key.toLowerCase() === lowercaseName)?.[1];
+
+	const usesDiscovery = asString(setting("oidcdiscoveryurl")) !== "";
 	const audiences = setting("boundaudiences");
-	if (asString(setting("oidcdiscoveryurl")) === "" || asList(audiences).length > 0 || asString(audiences) !== "")
-		return;
+	const hasAudiences = asList(audiences).length > 0 || asString(audiences) !== "";
+	if (!usesDiscovery || hasAudiences) return;
 
 	yield {
 		code: "AUTH_METHOD_AUDIENCES",
@@ -99,17 +105,18 @@ export function formatRestoreWarnings(state: Uint8Array): string {
 	].join("");
 }
 
+/** Returns the name under which a record is reported as left out, or undefined if the record is not reported. */
 function leftOutKind(name: string, value: Value): string | undefined {
 	if (name === "Register") return leftOutRegistration(value);
 	if (name === "ConfigEntry") return `ConfigEntry ${readConfigEntryKind(value)}`;
-	// Tokens from Consul versions before 1.4 have no accessor ID.
+	// Tokens from Consul versions before 1.4 have no accessor ID, and are not restored.
 	if (name === "ACLToken") return stringField(value, "AccessorID") === "" ? "legacy ACLToken" : undefined;
 	return consulRecordsRestored.has(name) || consulInternalRecords.has(name) ? undefined : name;
 }
 
 /**
- * Returns the part of a registration that is left out: services of peered clusters, and the settings of proxies and
- * gateways.
+ * Returns a name for the part of a catalog registration that is left out, or undefined if it is restored completely.
+ * disco drops the services of peered clusters, and the settings of proxies and gateways.
  */
 function leftOutRegistration(value: Value): string | undefined {
 	if (stringField(value, "PeerName") !== "") return "Register of a peer";
@@ -117,7 +124,7 @@ function leftOutRegistration(value: Value): string | undefined {
 	return kind === "" ? undefined : `settings of ${kind}`;
 }
 
-/** A configuration entry is encoded as bytes that begin with its kind. */
+/** Returns the kind of a configuration entry. The entry is nested msgpack data, whose first value is the kind. */
 function readConfigEntryKind(value: Value): string {
 	return value instanceof Uint8Array ? asString(readValue(new Reader(value))) : "";
 }

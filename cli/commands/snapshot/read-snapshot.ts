@@ -15,7 +15,10 @@ export interface SnapshotMeta {
 	readonly Version: number;
 }
 
-/** Limits the unpacked size. Only the servers can read a larger snapshot, because they unpack it as a stream. */
+/**
+ * Limits the unpacked size, because this command unpacks the snapshot in memory. The servers can read larger snapshots,
+ * because they unpack them as a stream.
+ */
 const unpackedBytesMax = 2 * 1024 * 1024 * 1024;
 
 /**

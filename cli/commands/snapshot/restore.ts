@@ -15,7 +15,7 @@ import { saveState } from "./save-state.ts";
 export const snapshotRestore = simpleCommand({
 	usage: "[options] FILE",
 	about:
-		"Replace the entire state of the datacenter with a disco or Consul snapshot. All changes since the snapshot are undone. The command first saves the current state to a file, from which you can restore it. In a secure cluster, the admitted agents and the join tokens are not affected.",
+		"Replace the entire state of the datacenter with a disco or Consul snapshot. All changes since the snapshot are undone. The command first saves the current state to a file, so that you can undo the restore. In a secure cluster, the admitted agents and the join tokens are not affected.",
 	examples: ["disco snapshot restore backup.snap", "disco snapshot restore -dry-run from-consul.snap"],
 	flags: {
 		"dry-run": { kind: "bool", usage: "Only check the file, and print what would be left out or would not work" },
@@ -35,30 +35,35 @@ export const snapshotRestore = simpleCommand({
 			return 0;
 		}
 
-		// Restoring a large state can take a long time, so there is no timeout.
+		// Restoring a large state can take a long time, so show the elapsed time and disable the request's timeout.
 		const waiting = showElapsedTime(`restoring ${content.length} bytes`);
 		const revivedTokenCount = await withClient(values, io, async (client) => {
-			const before = await readAccessorIds(client);
+			const tokensBefore = await readAccessorIds(client);
 			if (!isCompatible(io)) io.stderr(await saveCurrentState(client, file));
 			await client.snapshot.restore(content, { timeoutMs: 0 });
-			const after = await readAccessorIds(client);
-			return before === undefined ? 0 : (after ?? []).filter((id) => !before.includes(id)).length;
+
+			// A token that exists only after the restore had been deleted since the snapshot, so the user must be warned.
+			const tokensAfter = await readAccessorIds(client);
+			if (tokensBefore === undefined || tokensAfter === undefined) return 0;
+			return tokensAfter.filter((id) => !tokensBefore.includes(id)).length;
 		}).finally(waiting.end);
 
 		io.stdout(`Restored: ${file}\n`);
 		if (revivedTokenCount > 0) {
-			io.stderr(
-				`Tokens that were deleted after the snapshot are valid again: ${revivedTokenCount}. List them with disco acl token list\n`,
-			);
+			const summary =
+				revivedTokenCount === 1
+					? "1 token that was deleted after the snapshot is"
+					: `${revivedTokenCount} tokens that were deleted after the snapshot are`;
+			io.stderr(`${summary} valid again. Run disco acl token list to review your tokens\n`);
 		}
 		return 0;
 	},
 });
 
 /**
- * Saves the state that is about to be replaced, next to the snapshot or else in the temporary directory, and returns a
- * line that says where. It never throws, because a restore must work even if neither directory is writable or the
- * datacenter has lost its state.
+ * Saves the state that is about to be replaced, next to the snapshot or else in the temporary directory. Returns a
+ * message that says where it was saved, or why that failed. It never throws, because a restore must work even if
+ * neither directory is writable or the datacenter has lost its state.
  */
 async function saveCurrentState(client: Client, file: string): Promise<string> {
 	const time = new Date().toISOString().replaceAll(/[:.]/g, "-");

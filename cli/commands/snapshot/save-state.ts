@@ -49,6 +49,7 @@ export async function saveState(
 		}
 
 		const { meta, state } = await readSnapshot(unfinished);
+		// An older agent ignores the requested format and sends a disco snapshot.
 		if (format === "consul" && isDiscoState(state))
 			throw new DiscoError("AGENT_OUTDATED", "the agent cannot write snapshots for Consul; upgrade it first");
 

@@ -13,7 +13,7 @@ export const snapshotSave = simpleCommand({
 	flags: {
 		"append-filename": {
 			kind: "string",
-			usage: "Comma-separated values to append to the file name: version, dc, node, status",
+			usage: "Details about the agent to append to the file name, separated by commas: version, dc, node, status",
 			placeholder: "parts",
 		},
 		format: { kind: "string", usage: "Set to consul to write a file that Consul can restore", placeholder: "name" },
@@ -39,21 +39,22 @@ export const snapshotSave = simpleCommand({
 	},
 });
 
+/** The details about the agent that `-append-filename` can add to the file name. */
 const partNames = ["version", "dc", "node", "status"] as const;
 type FileParts = Readonly<Record<(typeof partNames)[number], string>>;
 
 function parsePartNames(text: string | undefined): readonly (keyof FileParts)[] {
-	const given = (text ?? "").split(",").filter((each) => each !== "");
-	const unknown = given.find((each) => !partNames.some((name) => name === each));
+	const requested = (text ?? "").split(",").filter((each) => each !== "");
+	const unknown = requested.find((each) => !partNames.some((name) => name === each));
 	if (unknown !== undefined) {
 		throw new DiscoError(
 			"FLAG_VALUE_INVALID",
-			`option -append-filename: "${unknown}" is not version, dc, node or status`,
+			`option -append-filename: invalid value "${unknown}"; expected version, dc, node or status`,
 		);
 	}
 
 	// The parts always appear in this order, as in Consul.
-	return partNames.filter((name) => given.includes(name));
+	return partNames.filter((name) => requested.includes(name));
 }
 
 async function readFileParts(client: Client): Promise<FileParts> {

@@ -40,25 +40,30 @@ export interface StateRecord {
 }
 
 /**
- * Returns whether disco wrote the state. A disco state starts with its format version, whereas Consul's starts with a
- * longer header.
+ * Returns whether a snapshot's state was written by disco. A disco state starts with a one-byte format version (1 or
+ * 2), whereas Consul's starts with a msgpack header.
  */
 export function isDiscoState(state: Uint8Array): boolean {
 	return state[0] === 1 || state[0] === 2;
 }
 
-/** Yields the records of a disco state in order. Fails with `SNAPSHOT_INVALID` if the state is truncated. */
+/**
+ * Yields the records of a disco state in order. After the version byte, each record consists of a type byte, a varint
+ * length and the content. Type 0 marks the end. Fails with `SNAPSHOT_INVALID` if the state is truncated.
+ */
 export function* stateRecords(state: Uint8Array): Generator<StateRecord> {
-	let at = 1;
-	while (at < state.length) {
-		const type = state[at] ?? 0;
+	let offset = 1;
+	while (offset < state.length) {
+		const type = state[offset] ?? 0;
 		if (type === 0) return;
 
-		const { value: sizeBytes, end } = readVarint(state, at + 1);
-		if (end + sizeBytes > state.length) break;
-		const content = state.subarray(end, end + sizeBytes);
-		yield { name: recordNames[type] ?? `type ${type}`, sizeBytes: end + sizeBytes - at, content };
-		at = end + sizeBytes;
+		const { value: contentBytes, end: contentStart } = readVarint(state, offset + 1);
+		const contentEnd = contentStart + contentBytes;
+		if (contentEnd > state.length) break;
+
+		const content = state.subarray(contentStart, contentEnd);
+		yield { name: recordNames[type] ?? `type ${type}`, sizeBytes: contentEnd - offset, content };
+		offset = contentEnd;
 	}
 
 	throw new DiscoError("SNAPSHOT_INVALID", "the snapshot's state is truncated");
@@ -67,8 +72,8 @@ export function* stateRecords(state: Uint8Array): Generator<StateRecord> {
 const secretFields: ReadonlySet<string> = new Set(["privateKey", "secretId"]);
 
 /**
- * Decodes a record's content. KV records use the API's field names. All others are returned as stored, with private
- * keys and token secrets hidden.
+ * Decodes a record's content. KV records are binary, and are returned with the API's field names. All other records
+ * contain length-prefixed JSON, which is returned as stored, but with private keys and token secrets hidden.
  */
 export function decodeRecord({ name, content }: StateRecord): unknown {
 	if (name !== "kv" && name !== "kv-revision") {
@@ -134,7 +139,10 @@ export function readKvKey(content: Uint8Array): string {
 	return Buffer.from(content.subarray(end, end + sizeBytes)).toString("utf8");
 }
 
-/** Reads a varint: seven bits per byte, least significant first. */
+/**
+ * Reads a varint: seven bits per byte, least significant first. Returns the value and the offset after it. A truncated
+ * varint has the value infinity, so that it fails the caller's length check.
+ */
 function readVarint(bytes: Uint8Array, start: number): { readonly value: number; readonly end: number } {
 	let value = 0;
 	let scale = 1;

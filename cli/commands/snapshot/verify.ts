@@ -31,7 +31,7 @@ export const snapshotVerify = simpleCommand({
 		const summary = summarizeSnapshot(content);
 		if (values.identity !== undefined) await readPreviousCluster(values.identity, content, { mustMatch: true });
 
-		// The ID has the form TERM-INDEX-TIME, as in Consul.
+		// The ID has the form TERM-INDEX-TIME, as in Consul, so it shows when the snapshot was saved.
 		const savedMs = Number(/^\d+-\d+-(\d{1,15})$/.exec(meta.ID)?.[1]);
 		const saved = Number.isNaN(savedMs) ? null : new Date(savedMs).toISOString();
 		if (asJson) {

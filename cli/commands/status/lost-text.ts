@@ -7,7 +7,7 @@ import { formatAge } from "./age.ts";
 const label = "LOST  ";
 const namesMax = 10;
 
-/** Returns the line that says when a server was lost. */
+/** Returns the line that says when a server was lost, which means that it failed and was removed from the cluster. */
 export function formatLostServer(
 	{ Name, Removed, Instances }: LostServer,
 	{ width, nowMs }: { readonly width: number; readonly nowMs: number },
@@ -17,7 +17,10 @@ export function formatLostServer(
 	return wrapWithLabel(label, `${oneLine(Name)}  failed and was removed ${age} ago${instances}.`, width);
 }
 
-/** Returns a line for each lost server, followed by the risk and the advice. */
+/**
+ * Returns a line for each lost server, followed by advice. `hasNoSpare` means that the cluster cannot survive another
+ * failure, which adds a warning.
+ */
 export function formatLostServers(
 	lost: readonly LostServer[],
 	{ hasNoSpare, width, nowMs }: { readonly hasNoSpare: boolean; readonly width: number; readonly nowMs: number },
@@ -36,7 +39,8 @@ export function formatLostServers(
 }
 
 /**
- * Lists the services that lost an instance but whose remaining instances are all healthy. They get no row in the table.
+ * Returns a line for each lost server that lists the services that it degrades: those that lost an instance, but whose
+ * remaining instances are all healthy. Their problems are marked `IsDetail`, so they get no row in the service table.
  */
 export function formatDegradedByLoss(lost: readonly LostServer[], rows: readonly Problem[], width: number): string {
 	const hasTable = rows.some(({ IsDetail }) => !IsDetail);
@@ -51,7 +55,7 @@ export function formatDegradedByLoss(lost: readonly LostServer[], rows: readonly
 		.join("");
 }
 
-/** Joins names as `a, b and c`. */
+/** Joins names as `a, b and c`. A long list is cut short with `and N others`, where N is at least 2. */
 function formatList(names: readonly string[]): string {
 	const listed =
 		names.length > namesMax + 1 ? [...names.slice(0, namesMax), `${names.length - namesMax} others`] : names;

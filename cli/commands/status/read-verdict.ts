@@ -2,15 +2,18 @@ import { setTimeout as pause } from "node:timers/promises";
 import type { Client, VerdictOptions } from "../../../client/index.ts";
 import type { Verdict } from "../../../lib/api/index.ts";
 
-/** Slightly longer than the 7 s after which the agent gives up on the servers. */
+/**
+ * Slightly longer than the 7 s after which the agent gives up on the servers, so that the agent's own response arrives
+ * first.
+ */
 const requestTimeoutMs = 8_000;
-/** How long to wait at most for the tools to report after a start or a new route. */
+/** The maximum wait for balancers and other tools to report, after a start or after a route was added. */
 const settleMsMax = 4_000;
 const pauseMs = 200;
 
 /**
- * Reads the agent's verdict. If nothing has failed but some reports are still pending, waits briefly for them, so that
- * scripts do not have to.
+ * Reads the agent's verdict: the cluster's overall status and its problems. If nothing has failed but some reports are
+ * still pending, it waits briefly for them, so that scripts do not have to retry.
  */
 export async function readVerdict(client: Client, options: VerdictOptions): Promise<Verdict> {
 	const endMs = performance.now() + settleMsMax;

@@ -31,14 +31,17 @@ export function formatClusterStatus(verdict: Verdict, screen: Screen): string {
 	const { Status, Headline, Problems: all, Overview: overview } = verdict;
 	const { width } = screen;
 
+	// Omit the problems that another problem already covers (`IsDetail`), unless there are no others.
 	const main = all.some(({ IsDetail }) => !IsDetail) ? all.filter(({ IsDetail }) => !IsDetail) : all;
 	const withCodes = (codes: readonly ProblemCode[]) => main.filter(({ Code }) => codes.includes(Code));
+
+	// The verdict lists only a limited number of problems, but `Counts` includes all of them.
 	const countUnlisted = (codes: readonly ProblemCode[]) =>
 		codes.reduce((sum, code) => sum + (verdict.Counts[code] ?? 0), 0) -
 		all.filter(({ Code }) => codes.includes(Code)).length;
 
 	const lost = overview?.LostServers ?? [];
-	// These problems are printed in their own blocks.
+	// Problems with these codes are printed in their own blocks, and not as general findings.
 	const inBlocks = [...serviceCodes, ...routeCodes, "server-lost"];
 	const hasNoSpare = overview !== undefined && overview.Servers.length > 0 && overview.FailureTolerance === 0;
 	const services = all.filter(({ Code }) => serviceCodes.includes(Code));
@@ -74,10 +77,10 @@ function formatServiceTable(rows: readonly Problem[], unlistedCount: number, { w
 		.trimEnd()
 		.split("\n");
 	const clipped = lines.map((line) => (line.length > width ? `${line.slice(0, width - 1)}…\n` : `${line}\n`));
-	if (lines.some((line) => line.length > width)) clipped.push("disco services NAME prints the whole cause\n");
+	if (lines.some((line) => line.length > width)) clipped.push("run disco services NAME to see the full cause\n");
 
 	const moreCount = rows.length - cells.length + unlistedCount;
-	return `${clipped.join("")}${moreCount > 0 ? `and ${moreCount} more; disco services lists them all\n` : ""}`;
+	return `${clipped.join("")}${moreCount > 0 ? `and ${moreCount} more; run disco services to list them all\n` : ""}`;
 }
 
 function formatRouteProblems(routes: readonly Problem[], unlistedCount: number, { width, nowMs }: Screen): string {
@@ -87,7 +90,7 @@ function formatRouteProblems(routes: readonly Problem[], unlistedCount: number, 
 	});
 
 	const moreCount = routes.length - lines.length + unlistedCount;
-	if (moreCount > 0) lines.push(`and ${moreCount} more; disco routes lists them all`);
+	if (moreCount > 0) lines.push(`and ${moreCount} more; run disco routes to list them all`);
 	return lines.map((line) => wrapText(line, { indent: "    ", width }).trimStart()).join("");
 }
 
@@ -103,10 +106,12 @@ function formatCodes(problems: readonly Problem[], width: number): string {
 /** Returns a line with the command to run for more detail. The line is not wrapped, so that it can be pasted. */
 function formatNextStep({ Leader }: VerdictOverview, problems: readonly Problem[]): string {
 	if (problems.length === 0) return "";
-	const service = problems.find(({ Code }) => Code === "service-down" || Code === "service-degraded");
-	const other = problems.every(({ Code }) => routeCodes.includes(Code)) ? "disco routes" : "disco doctor";
-	// Without a leader, nothing about a service can be read or fixed.
-	return `${"Next:".padEnd(labelLength)}${oneLine((Leader === "" ? undefined : service?.Advice) ?? other)}\n`;
+
+	const serviceProblem = problems.find(({ Code }) => Code === "service-down" || Code === "service-degraded");
+	// Ignore a service's advice if there is no leader, because nothing about the service can then be read or fixed.
+	const serviceCommand = Leader === "" ? undefined : serviceProblem?.Advice;
+	const generalCommand = problems.every(({ Code }) => routeCodes.includes(Code)) ? "disco routes" : "disco doctor";
+	return `${"Next:".padEnd(labelLength)}${oneLine(serviceCommand ?? generalCommand)}\n`;
 }
 
 /** Truncates a name from the left, because names usually differ at the end. */
@@ -114,13 +119,17 @@ function shortName(name: string): string {
 	return name.length > nameLengthMax ? `…${name.slice(1 - nameLengthMax)}` : name;
 }
 
+/**
+ * Formats the summary at the end of the output, with labeled lines such as `Healthy:` and `Leader:`. Empty lines are
+ * omitted.
+ */
 function formatTotals(overview: VerdictOverview, unchecked: readonly string[], width: number): string {
 	const { Healthy: healthy, Etcd: etcd, Certificates: certificates, Leader: leader, Servers: servers } = overview;
-	const shares = (["Servers", "Nodes", "Services", "Routes"] as const).flatMap((kind) => {
-		const share = healthy[kind];
-		return share === null || (share.Total === 0 && kind !== "Services")
-			? []
-			: `${share.Ready}/${share.Total} ${kind.toLowerCase()}`;
+	const healthyCounts = (["Servers", "Nodes", "Services", "Routes"] as const).flatMap((kind) => {
+		const count = healthy[kind];
+		// Skip counts that are unknown or empty. Only the services are also shown as `0/0`.
+		if (count === null || (count.Total === 0 && kind !== "Services")) return [];
+		return `${count.Ready}/${count.Total} ${kind.toLowerCase()}`;
 	});
 
 	const unknown = [
@@ -132,7 +141,7 @@ function formatTotals(overview: VerdictOverview, unchecked: readonly string[], w
 	const tolerance = servers.length === 0 ? "" : `; ${formatTolerance(overview.FailureTolerance)}`;
 	const [earliest] = certificates.map(({ ValidUntil }) => ValidUntil).sort();
 	const lines = {
-		Healthy: shares.join(", "),
+		Healthy: healthyCounts.join(", "),
 		Unknown: unknown.join("; "),
 		Leader: leader === "" ? "none" : `${servers.find(({ Leader }) => Leader)?.Node || leader}${tolerance}`,
 		Engine: etcd === undefined ? "" : formatEtcd(etcd),

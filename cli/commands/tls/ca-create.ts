@@ -13,7 +13,7 @@ export const caCreate = simpleCommand({
 	flags: {
 		"additional-name-constraint": {
 			kind: "list",
-			usage: "With -name-constraint: additional DNS domain that the CA may sign for; may be repeated",
+			usage: "With -name-constraint: additional DNS domain that the CA may sign for; can be repeated",
 			placeholder: "domain",
 		},
 		"cluster-id": { kind: "string", usage: "Accepted for compatibility", hidden: true },

@@ -18,8 +18,8 @@ export const certCreate = simpleCommand({
   disco tls cert create -server -dc=dc1
   disco tls cert create -client`,
 	flags: {
-		"additional-dnsname": { kind: "list", usage: "Additional DNS name; may be repeated", placeholder: "name" },
-		"additional-ipaddress": { kind: "list", usage: "Additional IP address; may be repeated", placeholder: "address" },
+		"additional-dnsname": { kind: "list", usage: "Additional DNS name; can be repeated", placeholder: "name" },
+		"additional-ipaddress": { kind: "list", usage: "Additional IP address; can be repeated", placeholder: "address" },
 		ca: { kind: "string", usage: "CA certificate (default: DOMAIN-agent-ca.pem)", placeholder: "path" },
 		cli: { kind: "bool", usage: "Create a certificate for the command line" },
 		client: { kind: "bool", usage: "Create a certificate for a client agent" },
@@ -66,7 +66,7 @@ export const certCreate = simpleCommand({
 				nowMs: nodeClock.nowMs(),
 				dnsNames: [...(values["additional-dnsname"] ?? []), ...nodeNames, name, "localhost"],
 				ipAddresses: [...ipAddresses, ...loopback],
-				// A client agent also uses its certificate to serve its HTTPS API.
+				// Client agents get the server usage too, because they use the certificate to serve their HTTPS API.
 				usages: kind === "cli" ? ["client"] : ["server", "client"],
 			},
 			ca.key,
@@ -86,10 +86,7 @@ export const certCreate = simpleCommand({
 	},
 });
 
-/**
- * Reads the CA's certificate and key. Fails with `TLS_FILE_UNREADABLE` if either is unusable or they do not match. This
- * happens before anything is written.
- */
+/** Reads the CA's certificate and key. Fails with `TLS_FILE_UNREADABLE` if either is unusable or they do not match. */
 function readCa(
 	certificateFile: string,
 	keyFile: string,
@@ -108,7 +105,7 @@ function readCa(
 			`${keyFile} contains a key of type ${key.asymmetricKeyType}; use a CA with an RSA, EC or Ed25519 key`,
 		);
 
-	// The file may contain a whole chain, in any order.
+	// The file may contain a whole chain, in any order, so pick the certificate that matches the key.
 	const certificate = certificateBlocks(certificates)
 		.map((block) => new X509Certificate(block))
 		.find((each) => each.checkPrivateKey(key));

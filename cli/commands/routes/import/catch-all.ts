@@ -4,10 +4,12 @@ import type { Middleware } from "./middlewares.ts";
 import { traefikContainerRouters } from "./own-routers.ts";
 import type { TraefikSetup } from "./setup.ts";
 
+/** Matches a Traefik rule that accepts every host, such as HostRegexp(`.+`) in v3 or HostRegexp(`{host:.+}`) in v2. */
 const anyHostRule = /^hostregexp\(`(?:\{\w+:(?:\.|\[[a-z0-9.-]+\])[+*]\}|\^?\.[+*]\$?)`\)$/i;
 /**
- * Traefik's default priority is the length of the rule. Every rule with a host is at least this long, so it beats a
- * router with a lower priority.
+ * The lowest priority at which a router can count as a catch-all. Traefik's default priority is the length of the rule,
+ * and every rule with a host is at least this long. A router with a lower priority therefore loses to all of them, and
+ * receives only requests for unknown hosts.
  */
 const priorityMin = 9;
 

@@ -15,6 +15,7 @@ export function allowedCiphers(options: Settings): readonly string[] {
 	if (names.length === 0) return knownCiphers;
 
 	const stripKeyType = (cipher: string) => cipher.replace(/^ECDHE-\w+-/, "");
+	// Traefik accepts the ChaCha20 suites with or without the `_SHA256` suffix.
 	const listed = names.flatMap((name) => tlsSuites[name.replace(/POLY1305$/, "$&_SHA256")] ?? []).map(stripKeyType);
 	return knownCiphers.filter((cipher) => listed.includes(stripKeyType(cipher)));
 }
@@ -29,8 +30,9 @@ export function commonCiphers({ tlsOptions }: TraefikSetup): readonly string[] {
 }
 
 /**
- * Returns the value of `DISCO_TLS_CIPHERS`. Traefik's default list is shorter than OpenSSL's, so the variable is needed
- * for any static configuration, even one that lists no ciphers.
+ * Returns the value of `DISCO_TLS_CIPHERS`, or an empty string if the variable is not needed. Traefik's default cipher
+ * list is shorter than OpenSSL's, so the variable is set whenever a static configuration or TLS options are imported,
+ * even if they list no ciphers.
  */
 export function ciphersVariable(setup: TraefikSetup): string {
 	const common = commonCiphers(setup);

@@ -43,7 +43,7 @@ const traefik = simpleCommand({
 			const changes = await computeChanges(plan, client, values);
 			const services = new Set(Object.keys((await client.catalog.services()).value));
 
-			// Everything is checked before the first write.
+			// Check the certificates with a dry run, so that everything has been validated before the first write.
 			const certificates = await Promise.all(setup.acme.map((each) => importAcme(each, { ...context, dry: true })));
 
 			if (!dry) await commitChanges(changes, client);

@@ -1,5 +1,6 @@
 /**
- * Passes file-defined routers that point at containers on to the registrator, which knows the containers' addresses.
+ * Handles routers that are defined in Traefik's files but point at containers. Only the registrator knows the
+ * containers' addresses, so these routers are converted to labels, which it receives in `DISCO_TRAEFIK_ROUTERS`.
  */
 import { middlewareSetName } from "../../../../registrator/mapping/labels/traefik-middlewares.ts";
 import { type Settings, splitList } from "../../../../registrator/mapping/labels/translation.ts";
@@ -14,12 +15,15 @@ export interface ContainerRouter {
 }
 
 /**
- * Matches the middlewares that are passed along as labels, because their translation depends on the rule and they hold
- * no secrets. All others become option sets.
+ * Matches the settings of middlewares that are passed to the registrator as labels, because their translation depends
+ * on the router's rule and they hold no secrets. All other middlewares become option sets.
  */
 const ruleDependentKey = /^(?:redirectscheme|redirectregex|addprefix)\./;
 
-/** Returns the value of `DISCO_TRAEFIK_ROUTERS`, which is empty if no router points at a container. */
+/**
+ * Returns the value of `DISCO_TRAEFIK_ROUTERS`: a JSON object that maps each container's name to its additional labels.
+ * Returns an empty string if no router points at a container.
+ */
 export function routersVariable(routers: readonly ContainerRouter[], defined: ReadonlyMap<string, Middleware>): string {
 	const byContainer = new Map<string, Map<string, string>>();
 	for (const [at, router] of routers.entries()) {
@@ -29,6 +33,7 @@ export function routersVariable(routers: readonly ContainerRouter[], defined: Re
 		for (const { name } of router.target.containers)
 			byContainer.set(name, new Map([...(byContainer.get(name) ?? []), ...labels]));
 	}
+
 	if (byContainer.size === 0) return "";
 
 	const text = JSON.stringify(
@@ -38,6 +43,10 @@ export function routersVariable(routers: readonly ContainerRouter[], defined: Re
 	return text.replaceAll("$", "\\u0024").replaceAll("#", "\\u0023");
 }
 
+/**
+ * Returns the Traefik labels, without the `traefik.` prefix, that define a router together with its service and its
+ * rule-dependent middlewares.
+ */
 function buildLabels(name: string, { settings, target }: ContainerRouter, defined: ReadonlyMap<string, Middleware>) {
 	const labels = new Map<string, string>();
 	const add = (section: string, pairs: Settings) => {
@@ -51,13 +60,16 @@ function buildLabels(name: string, { settings, target }: ContainerRouter, define
 			found !== undefined &&
 			found.settings.size > 0 &&
 			[...found.settings.keys()].every((key) => ruleDependentKey.test(key));
+		// A reference with `@file` resolves to the option set that the import creates for the middleware.
 		if (!isRuleDependent || found.conflict !== undefined || !/^[a-z0-9_-]+$/.test(baseName)) return `${baseName}@file`;
+
 		add(`middlewares.${baseName}`, found.settings);
 		return baseName;
 	});
 
 	const { service } = target;
 	if (typeof service !== "string") add(`services.${name}`, service);
+
 	const router = new Map([...settings, ["service", typeof service === "string" ? `${service}@docker` : name]]);
 	if (middlewares.length > 0) router.set("middlewares", middlewares.join());
 	else router.delete("middlewares");

@@ -35,10 +35,14 @@ export function parseContainerEnv({ environment }: Container): readonly (readonl
  */
 export function readCommandLineSettings(traefik: Container): Settings {
 	const words = [valueAtPath(traefik.inspect, "config", "cmd") ?? []].flat().map(String);
+	// An option is written as `--key=value`, as `--key value`, or as `--key` alone, which means true.
 	const options = words.flatMap((word, at) => {
 		const [, key, value] = /^--([^=]+)(?:=(.*))?$/s.exec(word) ?? [];
-		const next = words[at + 1] ?? "-";
-		return key === undefined ? [] : [[key, value ?? (next.startsWith("-") ? "true" : next)] as const];
+		if (key === undefined) return [];
+
+		const nextWord = words[at + 1] ?? "-";
+		const implicitValue = nextWord.startsWith("-") ? "true" : nextWord;
+		return [[key, value ?? implicitValue] as const];
 	});
 
 	const variables = parseContainerEnv(traefik).flatMap(([name, value]) => {
@@ -49,17 +53,20 @@ export function readCommandLineSettings(traefik: Container): Settings {
 	const settings = new Map<string, string>();
 	for (const [name, value] of options.length > 0 ? options : variables) {
 		const key = name.toLowerCase().replaceAll(/\[(\d+)\]/g, ".$1");
+		// List options can be repeated, and their values accumulate. For other options, the last value wins.
 		const previous = /(?:middlewares|trustedips|sans)$/.test(key) ? settings.get(key) : undefined;
 		settings.set(key, previous === undefined ? value : `${previous},${value}`);
 	}
 
+	// This option only points at a file, so it is not a setting by itself.
 	settings.delete("configfile");
 	return settings;
 }
 
 /**
- * Maps the containers to services as the registrator would if no other containers were running. Returns their names,
- * for resolving forward auth services, and the option sets and user lists that their routes refer to.
+ * Maps the containers to services as the registrator would if no other containers were running. Returns `neighbours`,
+ * which resolves the host names of forward auth services, and the names of the option sets (`sets`) and user lists
+ * (`users`) that the containers' routes refer to.
  */
 export function surveyContainers(containers: readonly Container[], traefik: TraefikSettings) {
 	const neighbours = new Neighbourhood();

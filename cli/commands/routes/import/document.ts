@@ -18,13 +18,17 @@ export interface InputFile {
 	readonly isInDir?: boolean;
 }
 
+/** The environment variables that a templated file can read with `env`. */
 export interface Variables {
 	readonly values: CommandIo["env"];
 	/** True if the values include Traefik's own environment, so that a missing variable was empty for Traefik too. */
 	readonly isComplete: boolean;
 }
 
-/** Matches the keys that identify a static or Compose file. Traefik only treats dynamic files as templates. */
+/**
+ * Matches the keys that identify a static configuration or a Compose file. Such files are not rendered as templates,
+ * because Traefik does that only for dynamic files.
+ */
 const plainFile = /^(?:["']?(?:entrypoints|providers|services)["']?\s*:|[ \t]*\[(?:entrypoints|providers)\b)/im;
 
 /** Returns whether a file begins like the output of `docker inspect`. */
@@ -39,15 +43,20 @@ export function parseDocument(file: InputFile, variables: Variables): unknown {
 	const isTemplate = source.includes("{{") && !plainFile.test(source) && !isDockerInspectOutput(file);
 	const text = isTemplate ? renderTemplate(source, name, variables) : source;
 
-	if (/^\s*\[?\s*\{\s*"/.test(text) && findJsonSyntaxError(text) === undefined) return JSON.parse(text);
+	const looksLikeJson = /^\s*\[?\s*\{\s*"/.test(text);
+	if (looksLikeJson && findJsonSyntaxError(text) === undefined) return JSON.parse(text);
+
+	// Text that was copied from a web page can contain non-breaking spaces, which look like indentation but are not.
 	const nbspLineIndex = text.split("\n").findIndex((line) => /^[^#"']*\u00a0/.test(line));
 	if (nbspLineIndex >= 0)
 		throw invalidImport(
 			`${name}, line ${nbspLineIndex + 1}: found a non-breaking space; replace it with a regular space`,
 		);
 
+	// TOML begins with a `[table]` header or with `key = value`.
 	const firstLine = /^[ \t]*[^#\s].*/m.exec(text)?.[0] ?? "";
-	if (/^\s*(?:\[+\s*["\w]|[\w."-]+\s*=)/.test(firstLine) || /\.toml$/i.test(name)) return fromToml(text, name);
+	const looksLikeToml = /^\s*(?:\[+\s*["\w]|[\w."-]+\s*=)/.test(firstLine);
+	if (looksLikeToml || /\.toml$/i.test(name)) return fromToml(text, name);
 
 	const documents = readYamlDocuments(text, { name, scalars: "source" }).filter((each) => each !== null);
 	if (documents.length > 1 && !file.isInDir)
@@ -67,6 +76,10 @@ function fromToml(text: string, name: string): unknown {
 	}
 }
 
+/**
+ * Renders a file as a Go template, as Traefik does. Fails if the template reads a variable whose value in Traefik is
+ * unknown.
+ */
 function renderTemplate(source: string, name: string, { values, isComplete }: Variables): string {
 	const missing = new Set<string>();
 	const env = goFunc("func(string) string", (variable: string) => {

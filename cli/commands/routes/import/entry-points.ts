@@ -12,20 +12,29 @@ import {
 import type { TraefikSetup } from "./setup.ts";
 import { groupSettings, isEnabled } from "./tree.ts";
 
+/** A Traefik entry point: a named port that Traefik listens on. */
 export interface EntryPoint {
 	readonly name: string;
-	/** The conventional name of the balancer port that replaces this entry point, or undefined if no port does. */
+	/**
+	 * The balancer port that replaces this entry point, under its conventional Traefik name: `web` for HTTP and
+	 * `websecure` for HTTPS. Undefined if neither port does.
+	 */
 	readonly role: "web" | "websecure" | undefined;
 	readonly settings: Settings;
 }
 
+/** Matches the entry point settings that the import translates. All others are reported as left out. */
 const translatedKey =
 	/^(?:$|address|asdefault|http3|forwardedheaders\.trustedips|http\.(?:middlewares$|tls|redirections))/;
 
+/**
+ * Reads the entry points from the static configuration, and derives each one's role from its public port or its name.
+ */
 export function readEntryPoints({ settings: all = new Map(), traefik }: TraefikSetup): readonly EntryPoint[] {
 	return [...groupSettings(all, "entrypoints")].map(([name, settings]) => {
 		const containerPort = /^(?:0\.0\.0\.0|\[::\])?:(\d+)(?:\/tcp)?$/.exec(settings.get("address") ?? "")?.[1];
-		// Docker may publish the port under a different number, or only on a private address.
+		// Docker may publish the port under a different number, or only on a private address. Only a binding to all
+		// addresses (`0.0.0.0` or `::`) counts as public.
 		const published = traefik?.bindings[`${containerPort}/tcp`];
 		const port =
 			published === undefined
@@ -52,6 +61,8 @@ export function entryPointOptions(all: Settings, setup: TraefikSetup, leftOut: s
 			...splitList(settings.get("http.middlewares")).map(middlewareSetName),
 			...splitList(settings.get("http.tls.options")).map(tlsSetName),
 		]);
+	// The `traefik` option applies two static settings to routers from labels: TLS is on by default (`tls`), and
+	// containers must be enabled explicitly (`explicit`).
 	const traefik = [
 		served.some(({ role, settings }) => role === "websecure" && isEnabled(settings, "http.tls")) ? "tls" : [],
 		isFalse(all.get("providers.docker.exposedbydefault")) ? "explicit" : [],
@@ -63,6 +74,7 @@ export function entryPointOptions(all: Settings, setup: TraefikSetup, leftOut: s
 			leftOut.push(`provider ${displayName(name)}: only files and the labels of containers are read`);
 	}
 
+	// A problem disables all routes, so that nothing is exposed that Traefik kept private.
 	const problem =
 		entryPoints.flatMap((each) => findEntryPointProblem(each) ?? [])[0] ?? constraintProblem(all, setup.containers);
 	return {
@@ -88,6 +100,10 @@ function listUntranslated({ name, role, settings }: EntryPoint): readonly string
 	return texts.map(withPrefix);
 }
 
+/**
+ * Returns why routes might be more exposed than they were behind this entry point, or undefined if there is no such
+ * risk.
+ */
 function findEntryPointProblem({ name, role, settings }: EntryPoint): string | undefined {
 	if (role === undefined)
 		return isTrue(settings.get("asdefault"))
@@ -102,8 +118,9 @@ function findEntryPointProblem({ name, role, settings }: EntryPoint): string | u
 }
 
 /**
- * Reports a constraint that may keep containers private. A constraint is harmless if it is a single label that every
- * container with routers has.
+ * Returns a problem if the Docker provider has a constraint, because a constraint makes Traefik ignore some containers,
+ * which the balancer would expose. A constraint is harmless if it requires a single label that every container with
+ * routers has.
  */
 function constraintProblem(all: Settings, containers: TraefikSetup["containers"]): string | undefined {
 	const constraints = all.get("providers.docker.constraints");
@@ -115,6 +132,7 @@ function constraintProblem(all: Settings, containers: TraefikSetup["containers"]
 			!isFalse(enableLabel(each)) && Object.keys(each.labels).some((name) => /^traefik\.http\.routers\./i.test(name)),
 	);
 
-	if (key !== undefined && routed.length > 0 && routed.every(({ labels }) => labels[key] === value)) return undefined;
+	const isHarmless = key !== undefined && routed.length > 0 && routed.every(({ labels }) => labels[key] === value);
+	if (isHarmless) return undefined;
 	return "providers.docker.constraints may keep containers private; label those containers traefik.enable=false, then import without the constraint";
 }

@@ -33,8 +33,10 @@ export async function readInputs(paths: readonly string[], io: CommandIo): Promi
 	return files;
 }
 
+/** Returns the path itself if it is a file, or else the files below it that may be Traefik's. */
 async function listInputFiles(path: string): Promise<readonly string[]> {
 	if (!(await stat(path)).isDirectory()) return [path];
+	// Files whose names begin with `._` hold macOS metadata.
 	const isWanted = (name: string) => /\.(?:ya?ml|toml)$|acme[^/]*\.json$/i.test(name) && !/(?:^|\/)\._/.test(name);
 	return (await readdir(path, { recursive: true }))
 		.filter(isWanted)

@@ -5,19 +5,26 @@ import { formatOptionSet } from "../../../../template/balancer/index.ts";
 import type { Provider } from "./middlewares.ts";
 import type { Plan } from "./plan.ts";
 
-/** The KV flags that mark a key as last written by an import, for each provider. */
+/**
+ * The values of a key's KV `Flags` field that mark it as last written by an import, for each provider. A key that a
+ * user wrote has flags 0. The first three bytes are "trf" in ASCII.
+ */
 const importFlags: Readonly<Record<Provider, number>> = { file: 0x7472_6601, docker: 0x7472_6602 };
 
 export interface StoredKey {
 	readonly text: string;
 	readonly flags: number;
+	/** The key's ModifyIndex. */
 	readonly index: number;
 }
 
 export interface KeyChanges {
 	/** Check-and-set operations, each of which fails if its key has changed since it was read. */
 	readonly operations: readonly TxnKvOperation[];
-	/** The keys that the user wrote by hand to replace something that cannot be translated. */
+	/**
+	 * The keys that are left unchanged, because the user wrote them by hand to replace something that cannot be
+	 * translated.
+	 */
 	readonly kept: ReadonlySet<string>;
 }
 
@@ -35,24 +42,33 @@ export function planKeyChanges(plan: Plan, stored: ReadonlyMap<string, StoredKey
 		if (previous?.text !== value) operations.push({ verb: "cas", key, value, flags, index: previous?.index ?? 0 });
 	};
 
+	// Writes a key unless its current value came from another source. `isUnusable` means that the translation failed; a
+	// value that the user wrote by hand is then kept instead of being reported as a conflict.
 	const writeUnlessForeign = (key: string, value: string, provider: Provider, isUnusable: boolean) => {
 		const previous = stored.get(key);
-		if (mayReplace || previous === undefined || previous.text === value || previous.flags === importFlags[provider])
+		const isFromSameSource = previous?.flags === importFlags[provider];
+		if (mayReplace || previous === undefined || previous.text === value || isFromSameSource)
 			write(key, value, importFlags[provider]);
 		else if (isUnusable && previous.flags === 0) kept.add(key);
 		else conflicts.push(key);
 	};
 
-	// Write the default set first, so that routes fail closed while a split import is incomplete.
+	// Write the default set first. If an import with -split stops halfway, the default set then refers to sets that do
+	// not exist yet, which disables the routes instead of leaving them unprotected.
 	const defaultKey = `${routeKeys.options}default`;
 	if (plan.defaults.length > 0) write(defaultKey, withSets(stored.get(defaultKey)?.text ?? "", plan.defaults), 0);
 
-	for (const [name, { text, provider }] of plan.users)
-		writeUnlessForeign(routeKeys.users + name, text, provider, text === "");
+	for (const [name, { text, provider }] of plan.users) {
+		const isUnusable = text === "";
+		writeUnlessForeign(routeKeys.users + name, text, provider, isUnusable);
+	}
+
 	for (const [name, { options, provider, isAssumed }] of plan.sets) {
 		const key = routeKeys.options + name;
-		if (!(isAssumed && stored.has(key)))
-			writeUnlessForeign(key, formatOptionSet(new Map(Object.entries(options))), provider, "problem" in options);
+		if (isAssumed && stored.has(key)) continue;
+
+		const isUnusable = "problem" in options;
+		writeUnlessForeign(key, formatOptionSet(new Map(Object.entries(options))), provider, isUnusable);
 	}
 
 	if (conflicts.length === 0) return { operations, kept };
@@ -64,8 +80,11 @@ export function planKeyChanges(plan: Plan, stored: ReadonlyMap<string, StoredKey
 
 /** Adds names to the `use` line of an option set, and keeps its other lines. */
 function withSets(text: string, names: readonly string[]): string {
-	const line = /^[ \t]*use[ \t]*=(.*)$/im;
-	const previous = line.exec(text)?.[1];
-	const use = `use=${[...new Set([...(previous?.match(/[^\s,]+/g) ?? []), ...names])].join(",")}`;
-	return previous === undefined ? `${text.trimEnd()}\n${use}\n`.trimStart() : text.replace(line, () => use);
+	const useLinePattern = /^[ \t]*use[ \t]*=(.*)$/im;
+	const previousValue = useLinePattern.exec(text)?.[1];
+	const previousNames = previousValue?.match(/[^\s,]+/g) ?? [];
+	const useLine = `use=${[...new Set([...previousNames, ...names])].join(",")}`;
+
+	if (previousValue === undefined) return `${text.trimEnd()}\n${useLine}\n`.trimStart();
+	return text.replace(useLinePattern, () => useLine);
 }

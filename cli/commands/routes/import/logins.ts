@@ -5,8 +5,8 @@ import type { Middleware } from "./middlewares.ts";
 import type { TraefikSetup } from "./setup.ts";
 
 /**
- * Returns the forward auth services that are not registered because they have no route, as a map from name to
- * `CONTAINER:PORT`.
+ * Finds the forward auth services that the registrator would not register, because their containers have no route.
+ * Returns a map from each service's host name to `CONTAINER:PORT`.
  */
 export function unregisteredLogins(
 	middlewares: Iterable<Middleware>,
@@ -17,6 +17,7 @@ export function unregisteredLogins(
 	for (const { settings } of middlewares) {
 		const { host, port } = parseForwardAuthAddress(settings);
 		if (host === undefined || neighbours.serviceAt(host, port) !== undefined) continue;
+
 		const named = containers.filter((each) => dockerNames(each).includes(host.toLowerCase()));
 		targetsByHost.set(
 			host,
@@ -24,5 +25,6 @@ export function unregisteredLogins(
 		);
 	}
 
-	return new Map([...targetsByHost].flatMap(([host, [only, second]]) => (only && !second ? [[host, only]] : [])));
+	// Omit a host name that matches no container, or that is ambiguous.
+	return new Map([...targetsByHost].flatMap(([host, [first, second]]) => (first && !second ? [[host, first]] : [])));
 }

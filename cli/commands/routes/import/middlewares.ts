@@ -3,6 +3,7 @@ import { middlewareSetName } from "../../../../registrator/mapping/labels/traefi
 import type { Settings } from "../../../../registrator/mapping/labels/translation.ts";
 import type { TraefikSetup } from "./setup.ts";
 
+/** Where Traefik reads a definition from: a configuration `file`, or the labels of a `docker` container. */
 export type Provider = "file" | "docker";
 
 export interface Middleware {
@@ -27,6 +28,7 @@ export function collectMiddlewares({
 
 	for (const container of containers) {
 		for (const [name, settings] of readSharedMiddlewares(container)) {
+			// The first definition of a name wins. A later one with different settings marks it as a conflict.
 			const first = all.get(middlewareSetName(name)) ?? { name, settings, provider: "docker", isOwnedByTraefik: false };
 			const conflict = `the container ${container.name} defines a second middleware with this name; rename one of them`;
 			all.set(middlewareSetName(name), {

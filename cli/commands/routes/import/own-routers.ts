@@ -12,9 +12,12 @@ export function traefikContainerRouters({
 	const ownServices = groupSettings(labels, "traefik.http.services");
 
 	return [...groupSettings(labels, "traefik.http.routers")].map(([name, settings]) => {
-		const given = (settings.get("service") ?? "").replace(/@docker$/, "");
-		const qualified = given.includes("@") ? given : `${given}@docker`;
-		const service = given === "" || ownServices.has(given.toLowerCase()) ? "api@internal" : qualified;
+		const reference = (settings.get("service") ?? "").replace(/@docker$/, "");
+		const qualified = reference.includes("@") ? reference : `${reference}@docker`;
+
+		// A router without a service, or with one from these same labels, points at Traefik itself, like `api@internal`.
+		const pointsAtTraefik = reference === "" || ownServices.has(reference.toLowerCase());
+		const service = pointsAtTraefik ? "api@internal" : qualified;
 		return [name, new Map([...settings, ["service", service]])];
 	});
 }

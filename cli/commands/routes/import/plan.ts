@@ -18,7 +18,10 @@ import { tlsOptionsSet } from "./tls-options.ts";
 import { type ReadFile, readBasicAuthUsers } from "./users.ts";
 import { balancerVariables } from "./variables.ts";
 
-/** The option sets that `default` uses. Each source has its own set, so that files can be imported one at a time. */
+/**
+ * The names of the option sets that apply to all routes, through the `use` line of the `default` set. Each part of
+ * Traefik's configuration has its own set, so that files can be imported one at a time without overwriting each other.
+ */
 const sharedSetNames = {
 	entryPoints: "traefik-entry-points",
 	redirect: "traefik-catch-all",
@@ -29,23 +32,30 @@ const validName = /^\w[\w.-]{0,63}$/;
 export interface PlannedSet {
 	readonly options: Options;
 	readonly provider: Provider;
-	/** True if this set must not overwrite a stored one, which another file may have defined. */
+	/**
+	 * True for an empty placeholder. It must not overwrite a stored set, because a file that was imported earlier may
+	 * have defined that set.
+	 */
 	readonly isAssumed?: true;
 }
 
-/** The result of an import, before it is compared with the agent's keys. */
+/** Everything that an import would create, before it is compared with the keys in the KV store. */
 export interface Plan {
 	readonly sets: ReadonlyMap<string, PlannedSet>;
+	/** The names of the sets to add to the `use` line of the `default` set. */
 	readonly defaults: readonly string[];
 	/** The sets that routes refer to but that none of the given files defines. */
 	readonly missing: readonly string[];
+	/** The user lists for basic authentication, by name. The text is empty if a list could not be translated. */
 	readonly users: ReadonlyMap<string, { readonly text: string; readonly provider: Provider }>;
 	readonly services: readonly ExternalService[];
-	/** The routers that are attached to containers through `variables`. */
+	/** The routers that point at containers. They take effect through `DISCO_TRAEFIK_ROUTERS`. */
 	readonly containerRouters: readonly ContainerRouter[];
-	/** The forward auth services that are registered through `variables`. */
+	/** The forward auth services that are registered through `DISCO_TRAEFIK_LOGINS`. */
 	readonly logins: readonly string[];
+	/** The environment variables that the balancer needs, as `NAME=value`. */
 	readonly variables: readonly string[];
+	/** Messages about the settings that were not translated. */
 	readonly leftOut: readonly string[];
 }
 
@@ -71,6 +81,7 @@ export async function planImport(setup: TraefikSetup, readFile: ReadFile): Promi
 			`the import reserves the name ${taken} for an option set; rename that middleware`,
 		);
 
+	// Create a set for each middleware that disappears with Traefik, or that a route or another set refers to.
 	const wanted = new Set([
 		...[...middlewares].flatMap(([name, { isOwnedByTraefik }]) => (isOwnedByTraefik ? name : [])),
 		...survey.sets,
@@ -80,17 +91,23 @@ export async function planImport(setup: TraefikSetup, readFile: ReadFile): Promi
 		),
 	]);
 	const userLists = new Set(survey.users);
+
+	// The loop also visits the names that it adds, so the members of a middleware chain are included too.
 	for (const name of wanted) {
 		const middleware = middlewares.get(name);
 		if (middleware === undefined) continue;
+
 		const options = middlewareSet(middleware, survey.neighbours);
 		sets.set(name, { options, provider: middleware.provider });
 		for (const member of splitList(options["use"])) wanted.add(member);
 		if (options["auth"] !== undefined) userLists.add(options["auth"]);
 	}
 
+	// A route may refer to the TLS options `default` although no file defines them. Traefik then uses its built-in
+	// defaults, so an empty set stands in for them.
 	if (wanted.has(sharedSetNames.tls) && !sets.has(sharedSetNames.tls) && setup.hasDynamic)
 		sets.set(sharedSetNames.tls, { options: {}, provider: "file", isAssumed: true });
+
 	for (const name of [...sets.keys()].filter((each) => !validName.test(each))) {
 		sets.delete(name);
 		leftOut.push(
@@ -109,10 +126,10 @@ export async function planImport(setup: TraefikSetup, readFile: ReadFile): Promi
 		});
 	}
 
-	const logins = unregisteredLogins(middlewares.values(), setup, survey.neighbours);
+	const authServices = unregisteredLogins(middlewares.values(), setup, survey.neighbours);
 	const variables = Object.entries({
 		...environment,
-		DISCO_TRAEFIK_LOGINS: [...logins].map((pair) => pair.join("=")).join(),
+		DISCO_TRAEFIK_LOGINS: [...authServices].map((pair) => pair.join("=")).join(),
 		DISCO_TLS_CIPHERS: ciphersVariable(setup),
 	}).flatMap(([name, value]) => (value ? `${name}=${value}` : []));
 
@@ -128,12 +145,16 @@ export async function planImport(setup: TraefikSetup, readFile: ReadFile): Promi
 		users,
 		services,
 		containerRouters,
-		logins: [...logins.keys()],
+		logins: [...authServices.keys()],
 		variables,
 		leftOut,
 	};
 }
 
+/**
+ * Translates the settings that are not middlewares into option sets: entry points, a catch-all redirect, and TLS
+ * options.
+ */
 function sharedSets(
 	setup: TraefikSetup,
 	middlewares: ReadonlyMap<string, Middleware>,
@@ -165,9 +186,10 @@ function middlewareSet({ name, settings, conflict }: Middleware, neighbours: Nei
 function validateOptions(given: Options): Options {
 	if (given["problem"] !== undefined) return { problem: given["problem"] };
 
-	// Go also sends a line break in a header as a space.
+	// Replace line breaks with spaces. Go does the same when it sends a header, so this matches Traefik's behavior.
 	const pairs = Object.entries(given).map(([key, value]) => [key, value.replaceAll(/\s/g, " ")] as const);
 	const { problem } = parseSet(pairs.map((pair) => pair.join("=")).join("\n"));
+
 	// Leave the forward auth address out of the problem, because it may contain a secret.
 	return problem === undefined
 		? Object.fromEntries(pairs)

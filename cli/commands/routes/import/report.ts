@@ -46,12 +46,15 @@ function importedLines({ sets, defaults, users, services, containerRouters }: Pl
 			return "problem" in options ? [] : `set ${name}: ${names.join(", ") || "needs no options"}`;
 		}),
 		...defaults.map((name) => `set default: uses ${name}`),
-		...[...users].flatMap(([name, { text }]) => (text === "" ? [] : `users ${name}: ${text.split("\n").length - 1}`)),
+		...[...users].flatMap(([name, { text }]) => {
+			const userCount = text.split("\n").length - 1;
+			return text === "" ? [] : `user list ${name}: ${userCount} ${userCount === 1 ? "user" : "users"}`;
+		}),
 		...services.flatMap(({ name, urls, meta }) =>
 			Object.keys(meta)
 				.filter(isAddressKey)
 				.map((key) => {
-					const target = `${key}_problem` in meta ? "closed" : (meta[`${key}_redirect`] ?? urls.join(", "));
+					const target = `${key}_problem` in meta ? "disabled" : (meta[`${key}_redirect`] ?? urls.join(", "));
 					return `route ${meta[key]}: ${target} (service ${name})`;
 				}),
 		),
@@ -62,11 +65,12 @@ function importedLines({ sets, defaults, users, services, containerRouters }: Pl
 	];
 }
 
+/** Returns a line for each option set that is unusable or undefined, and therefore disables the routes that use it. */
 function disabledRouteLines({ sets, missing, logins }: Plan, { changes, services }: Outcome): readonly string[] {
 	const unusable = [...sets].flatMap(([name, { options }]) => {
 		if (changes.kept.has(routeKeys.options + name)) return [];
 		if ("problem" in options)
-			return `set ${name}: ${options["problem"]}; "disco routes options set ${name} ..." replaces it`;
+			return `set ${name}: ${options["problem"]}; run "disco routes options set ${name} ..." to replace the set`;
 
 		const login = options["forward_auth"]?.replace(/\/.*/, "");
 		if (login === undefined || services.has(login) || logins.includes(login)) return [];

@@ -38,8 +38,9 @@ export interface ExternalService {
 }
 
 /**
- * Returns an external service for each service that the routers refer to, and the routers that the registrator will
- * handle. Differences from Traefik's behavior are added to `leftOut`.
+ * Translates the routers in Traefik's files. Routers that point at hosts outside Docker become routes of external
+ * `services`. Routers that point at containers are returned as `containerRouters`, for the registrator to handle.
+ * Differences from Traefik's behavior are added to `leftOut`.
  */
 export function translateFileRouters(
 	setup: TraefikSetup,
@@ -48,26 +49,41 @@ export function translateFileRouters(
 ): { readonly services: readonly ExternalService[]; readonly containerRouters: readonly ContainerRouter[] } {
 	if (setup.routers.size > routersMax) throw invalidImport(`an import supports at most ${routersMax} routers`);
 
+	// `serviceNames` and `services` are parallel arrays.
 	const names: string[] = [];
 	const services: FileService[] = [];
 	const containerRouters: ContainerRouter[] = [];
 	const translated = [...setup.routers, ...traefikContainerRouters(setup)].flatMap(([name, settings]) => {
 		const reference = (settings.get("service") ?? "").replace(/@file$/, "");
 		const service = translateFileService(reference, setup);
+		// Skip routers for Traefik's built-in services, such as its dashboard. `noop@internal` is kept, because redirects
+		// use it.
 		if (/^(?!noop@).*@internal$/.test(reference)) {
 			leftOut.push(`Traefik router ${displayName(name)}: ${service.unusableReason}`);
 			return [];
 		}
 
-		const own = setup.services.has(reference) ? reference : `router-${name}`;
-		if (!names.includes(own)) services[names.push(own) - 1] = service;
-		// The translation groups routes by port, so the service's index is used as its port.
-		const router = translateFileRouter(name, settings, { ...service, port: names.indexOf(own) }, setup, middlewares);
+		// If no file defines the service, the router gets a service of its own.
+		const serviceKey = setup.services.has(reference) ? reference : `router-${name}`;
+		if (!names.includes(serviceKey)) {
+			names.push(serviceKey);
+			services.push(service);
+		}
+
+		// The translation was written for labels and groups routes by container port, so the service's index stands in for
+		// the port.
+		const router = translateFileRouter(
+			name,
+			settings,
+			{ ...service, port: names.indexOf(serviceKey) },
+			setup,
+			middlewares,
+		);
 		const { target } = service;
 		if (target === undefined || "redirect" in router.options) return router;
 
-		// Do not rely on the variable here. If it were lost, the container's own router would expose what this router
-		// protects.
+		// Do not hand a protected router to the registrator if the container has its own router for the same host. If
+		// `DISCO_TRAEFIK_ROUTERS` were ever lost, the container's router would expose what this router protects.
 		const hosts = router.matches.map(({ host }) => host);
 		if (router.protections.length > 0 && hasOwnRouterAt(target, hosts, setup)) return router;
 
@@ -90,6 +106,10 @@ export function translateFileRouters(
 	return { services: external, containerRouters };
 }
 
+/**
+ * Returns a valid catalog name for a Traefik service. If the name had to be changed, a hash is appended to keep it
+ * unique.
+ */
 function serviceName(name: string): string {
 	const plain = name
 		.toLowerCase()
@@ -107,13 +127,14 @@ function translateFileRouter(
 ): TranslatedRouter {
 	const roles = new Map(readEntryPoints(setup).map((each) => [each.name, each.role]));
 
+	// Middlewares that must be translated together with the router are inlined. All others are referenced as option sets.
 	const inline = new Map<string, Settings>();
 	const middlewares = splitList(written.get("middlewares")).map((reference) => {
-		const own = reference.replace(/@(?:file|docker)$/, "");
-		const { settings, conflict } = defined.get(own) ?? {};
-		if (settings === undefined || conflict !== undefined || !needsRouter(own, settings)) return `${own}@set`;
-		inline.set(own.toLowerCase(), settings);
-		return own;
+		const baseName = reference.replace(/@(?:file|docker)$/, "");
+		const { settings, conflict } = defined.get(baseName) ?? {};
+		if (settings === undefined || conflict !== undefined || !needsRouter(baseName, settings)) return `${baseName}@set`;
+		inline.set(baseName.toLowerCase(), settings);
+		return baseName;
 	});
 
 	const settings = new Map([...written, ["middlewares", middlewares.join()]]);
@@ -122,21 +143,26 @@ function translateFileRouter(
 	const router = translateRouter(labels, service, inline, { roles, isV3: usesV3RuleSyntax(setup) });
 
 	if (service.unusableReason === undefined || "redirect" in router.options) return router;
-	// Leave the address unclaimed, so that a container can still serve it.
+
+	// The service is unusable, so report a problem. Leave the address unclaimed, so that a container can still serve it.
 	const matches = router.matches.map((match) => ({ ...match, isClaimed: false }));
 	const problem = `Traefik router ${router.name}: ${service.unusableReason}`;
 	return { ...router, matches, isExact: false, isSchemeUnknown: false, problem };
 }
 
 /**
- * Returns whether the translation of a middleware depends on the rule, or decides whether the router needs a service.
+ * Returns whether a middleware must be translated together with its router instead of becoming an option set. That is
+ * the case if it cannot be translated without the router's rule, or if it only redirects, so that the router may need
+ * no service.
  */
 function needsRouter(middleware: string, settings: Settings): boolean {
 	const outcome = translateMiddleware({ middleware, settings, isSecure: true });
 	return "problem" in outcome || /^(?:https_only|redirect)$/.test(Object.keys(outcome.options).join());
 }
 
+/** Returns the service metadata that encodes the routes of one service. `all` contains the routers of all services. */
 function buildServiceMeta(own: readonly TranslatedRouter[], all: readonly TranslatedRouter[]): Options {
+	// A router with a missing or invalid rule (`isLocal`) was ignored by Traefik, so it must not claim every host.
 	const routers = own
 		.map((each) => ({ ...each, matches: each.matches.filter(({ host }) => !each.isLocal || host !== anyHost) }))
 		.filter(({ matches }) => matches.length > 0);
@@ -146,8 +172,10 @@ function buildServiceMeta(own: readonly TranslatedRouter[], all: readonly Transl
 	const guard = routers.find(({ problem, protections }) => problem !== undefined && protections.length > 0);
 	if (routes.length === 0 && guard !== undefined) routes.push({ ...guard, addresses: [], options: {}, warnings: [] });
 
-	const [found] = metaByPort({ routes, routers }).values();
-	return Object.fromEntries(
-		found === undefined ? [] : [...fitRoutesIntoMeta(found.meta), ...found.warnings].slice(0, pairsMax - 2),
-	);
+	// All routers of the service have the same stand-in port, so there is at most one result.
+	const [translated] = metaByPort({ routes, routers }).values();
+	if (translated === undefined) return {};
+
+	// The warnings come last, so that they are dropped first if the metadata has too many entries.
+	return Object.fromEntries([...fitRoutesIntoMeta(translated.meta), ...translated.warnings].slice(0, pairsMax - 2));
 }

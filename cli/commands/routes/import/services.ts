@@ -6,11 +6,14 @@ import { type ContainerTarget, containersNamed, resolveDockerService, resolveUrl
 import type { TraefikSetup } from "./setup.ts";
 import { groupSettings, isEnabled } from "./tree.ts";
 
+/** The translation of a service that a router in Traefik's files refers to. */
 export interface FileService extends Omit<Service, "port"> {
 	readonly urls: readonly string[];
 	/** The reason why the service has no URLs that the balancer can reach. */
 	readonly unusableReason?: string;
-	/** Set if the registrator can serve its routers. */
+	/**
+	 * The containers behind the service, if the registrator can serve its routers. They are then used instead of `urls`.
+	 */
 	readonly target?: ContainerTarget | undefined;
 }
 
@@ -39,6 +42,7 @@ export function translateFileService(name: string, setup: TraefikSetup): FileSer
 	if (settings === undefined) return unusable("none of the given files defines it");
 
 	const servers = [...groupSettings(settings, "loadbalancer.servers").values()];
+	// Validate the remaining settings like labels. Servers, health checks and transports are handled below.
 	const rest = [...settings].filter(
 		([key]) => !/^loadbalancer\.(?:servers\.|healthcheck\.|serverstransport$)/.test(key),
 	);
@@ -46,13 +50,15 @@ export function translateFileService(name: string, setup: TraefikSetup): FileSer
 	const reason = problems[0] ?? servers.flatMap((server) => serverProblem(server) ?? [])[0];
 	if (reason !== undefined || servers.length === 0) return unusable(reason ?? "it has no servers with a url");
 
-	// Like Traefik, this drops the path of a URL.
+	// Servers with weight 0 receive no requests. Only the scheme and host of a URL are used; Traefik ignores its path
+	// too.
 	const urls = servers.filter((each) => each.get("weight") !== "0").map((each) => new URL(each.get("url") ?? ""));
 	if (new Set(urls.map(({ protocol }) => protocol)).size !== 1)
 		return unusable("its servers use different schemes, or all have weight 0");
 
 	const verifies = urls[0]?.protocol === "https:" && verifiesServers(settings, setup);
 	const isSticky = isEnabled(settings, "loadbalancer.sticky");
+	// A URL may name a container, which only Docker's DNS can resolve. Such a service is left to the registrator.
 	const [container] = urls.flatMap(({ hostname }) => containersNamed(hostname, setup));
 	if (container !== undefined) {
 		const healthCheckWarnings = isEnabled(settings, "loadbalancer.healthcheck")
@@ -65,6 +71,7 @@ export function translateFileService(name: string, setup: TraefikSetup): FileSer
 		};
 	}
 
+	// A host name without a dot, or one that ends in `.docker.internal`, may be known only to Docker.
 	const dockerOnlyUrl = urls.find(({ hostname }) => /^(?!localhost$)[\w-]+$|\.docker\.internal$/.test(hostname));
 	return {
 		urls: [...new Set(urls.map(({ protocol, host }) => `${protocol}//${host}`))],
@@ -78,7 +85,8 @@ export function translateFileService(name: string, setup: TraefikSetup): FileSer
 			verifies === undefined && "its certificate is not verified",
 			dockerOnlyUrl && `the balancer cannot resolve ${dockerOnlyUrl.hostname} if only Docker knows that name`,
 			isEnabled(settings, "loadbalancer.healthcheck") && "its health check only tests the TCP connection",
-			new Set(servers.map((each) => each.get("weight") ?? "1")).size > 1 && "its servers get equal weights",
+			new Set(servers.map((each) => each.get("weight") ?? "1")).size > 1 &&
+				"its server weights are not translated, so all servers get the same weight",
 		].flatMap((text) => (text ? withPrefix(text) : [])),
 	};
 }
@@ -86,10 +94,10 @@ export function translateFileService(name: string, setup: TraefikSetup): FileSer
 function serverProblem(server: Settings): string | undefined {
 	const text = server.get("url") ?? "";
 	if (!/^(?:https?|h2c):\/\/[^@]+$/i.test(text) || !URL.canParse(text))
-		return "a url is not of the form http://HOST:PORT";
+		return "a server's url is not of the form http://HOST:PORT";
 
 	const { hostname, pathname } = new URL(text);
-	if (!/^(?:[\w.-]+|\[.*\])$/.test(hostname)) return "a url has no valid host name";
+	if (!/^(?:[\w.-]+|\[.*\])$/.test(hostname)) return "a server's url has no valid host name";
 	return isTrue(server.get("preservepath")) && pathname.length > 1 ? "preservePath is not translated" : undefined;
 }
 

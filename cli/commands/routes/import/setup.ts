@@ -8,6 +8,7 @@ import { parseContainerEnv, readCommandLineSettings } from "./containers.ts";
 import { type InputFile, isDockerInspectOutput, parseDocument } from "./document.ts";
 import { flattenSettings, invalidImport, isMap, mapEntries, valueAtPath } from "./tree.ts";
 
+/** Maps each supported section of a dynamic file to the `TraefikSetup` field that collects its entries. */
 const sections = {
 	"http.routers": "routers",
 	"http.services": "services",
@@ -21,18 +22,27 @@ const unsupportedSections: readonly (readonly [section: RegExp, reason: string])
 	[/^udp\./, "the balancer does not forward UDP"],
 	[/^tls\.(?:certificates|stores)$/, "set DISCO_CERTIFICATES to the directory that contains your certificates"],
 ];
+/**
+ * These match the top-level keys of Traefik's dynamic configuration (routers, services and so on) and of its static
+ * configuration (startup settings).
+ */
 const dynamicKey = /^(?:http|tcp|udp|tls)$/i;
 const staticKey = /^(?:entrypoints|providers|certificatesresolvers|serverstransport|api|log|accesslog|global)$/i;
 
 /** The merged contents of all the files in one import. */
 export interface TraefikSetup
 	extends Readonly<Record<(typeof sections)[keyof typeof sections], Map<string, Settings>>> {
+	/** The containers from the output of `docker inspect`. */
 	readonly containers: readonly Container[];
+	/** Traefik's own container, if it is one of them. */
 	readonly traefik: Container | undefined;
-	/** The static configuration. */
+	/** The static configuration, or undefined if none was provided. */
 	settings: Settings | undefined;
+	// Whether any file contains dynamic configuration.
 	hasDynamic: boolean;
+	/** The parsed `acme.json` files. */
 	readonly acme: unknown[];
+	/** Messages about the files and sections that were skipped. */
 	readonly leftOut: string[];
 }
 
@@ -71,6 +81,7 @@ export function parseTraefikSetup(files: readonly InputFile[], env: CommandIo["e
 		}
 	}
 
+	// Like Traefik, use the command line only if there is no static configuration file.
 	const options = traefik && readCommandLineSettings(traefik);
 	if (options?.size) setup.settings ??= options;
 	return setup;
@@ -82,10 +93,13 @@ function parseContainers(file: InputFile): readonly Container[] {
 	throw invalidImport(`${file.name} is a list, but not the output of "docker inspect" for containers`);
 }
 
+/** Determines what kind of file a parsed document is, and merges it into `setup`. */
 function addDocument(setup: TraefikSetup, tree: unknown, file: InputFile): void {
 	const top = mapEntries(tree);
 	const has = (pattern: RegExp) => top.some(([key]) => pattern.test(key));
 
+	// `acme.json` maps the name of each certificate resolver to its account and certificates. A dynamic file also has
+	// `tls.certificates`, so that key alone is not enough.
 	const isAcmeStore = top.some(
 		([, value]) =>
 			valueAtPath(value, "account") !== undefined || (!has(dynamicKey) && valueAtPath(value, "certificates")),
@@ -99,12 +113,12 @@ function addDocument(setup: TraefikSetup, tree: unknown, file: InputFile): void 
 		throw invalidImport("it is a Traefik 1 file, but only Traefik 2 and 3 are supported");
 
 	if (!has(staticKey) && !has(dynamicKey)) {
-		const reason =
-			has(/^services$/) && !has(/^routers$/)
-				? 'it is a Compose file; pass the output of "docker inspect $(docker ps -q)" instead'
-				: tree === null
-					? "it is empty"
-					: "it has none of Traefik's sections, such as http or entryPoints";
+		const isComposeFile = has(/^services$/) && !has(/^routers$/);
+		let reason = "it has none of Traefik's sections, such as http or entryPoints";
+		if (isComposeFile) reason = 'it is a Compose file; pass the output of "docker inspect $(docker ps -q)" instead';
+		else if (tree === null) reason = "it is empty";
+
+		// A directory may contain unrelated files, so those are skipped instead of rejected.
 		if (!file.isInDir) throw invalidImport(reason);
 		setup.leftOut.push(`${file.name}: ${reason}`);
 		return;
@@ -120,6 +134,7 @@ function addDocument(setup: TraefikSetup, tree: unknown, file: InputFile): void 
 	for (const [key, value] of top) {
 		if (dynamicKey.test(key))
 			for (const [name, section] of requireMapEntries(key, value)) addSection(setup, `${key}.${name}`, section);
+		// Keys that begin with `x-` conventionally hold YAML anchors.
 		else if (!has(staticKey) && !key.startsWith("x-")) throw unknownSectionError(key);
 	}
 	setup.hasDynamic ||= has(dynamicKey);

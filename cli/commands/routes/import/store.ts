@@ -8,14 +8,19 @@ import { planKeyChanges, type StoredKey } from "./keys.ts";
 import type { Plan } from "./plan.ts";
 import type { ExternalService } from "./routers.ts";
 
+/** The API's limit on operations per transaction. */
 const operationsMax = 128;
 
+/** The command's flags `-replace`, `-prune` and `-split`. */
 type Choices = Readonly<Partial<Record<"replace" | "prune" | "split", boolean>>>;
 
 export interface Changes {
 	readonly operations: readonly TxnOperation[];
+	/** The option sets and user lists that were in the KV store before the import, by key. */
 	readonly stored: ReadonlyMap<string, StoredKey>;
+	/** The keys that are left unchanged, because the user wrote them by hand. */
 	readonly kept: ReadonlySet<string>;
+	/** The names of previously imported services that this import removes. */
 	readonly removed: readonly string[];
 }
 
@@ -52,6 +57,8 @@ export async function computeChanges(
 		isTranslated(Meta ?? {}) ? Service : [],
 	);
 	const written = plan.services.flatMap(({ name, meta }) => (Object.keys(meta).length > 0 ? name : []));
+	// Remove a previously imported service if it has lost all its routes or, with -prune, if these files do not mention
+	// it.
 	const isGone = (name: string) =>
 		!written.includes(name) && (prune || plan.services.some((each) => each.name === name));
 	const removed = [...new Set(imported)].filter(isGone);

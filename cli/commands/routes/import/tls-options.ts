@@ -7,11 +7,13 @@ import type { TraefikSetup } from "./setup.ts";
 const clientAuthKey = /client|auth|cafile|cert/;
 
 /**
- * Translates TLS options into an option set. The set disables its routes if the TLS options could reject clients that
- * the balancer would accept.
+ * Translates TLS options into an option set. The set has no options of its own: it is empty if the balancer is at least
+ * as strict as Traefik. Otherwise it has a `problem`, which disables the routes that use it, because the balancer would
+ * accept clients that Traefik rejected.
  */
 export function tlsOptionsSet(name: string, settings: Settings, setup: TraefikSetup, leftOut: string[]): Options {
 	for (const [key, value] of settings) {
+		// These settings need no translation.
 		if (key === "snistrict" || /^(?:NoClientCert|VersionTLS12)$/i.test(value)) continue;
 		if (clientAuthKey.test(key))
 			return { problem: `${displayName(key)} is not translated: the balancer does not ask for client certificates` };

@@ -3,7 +3,7 @@ import { DiscoError } from "../../../../lib/errors.ts";
 import { displayName } from "../../../../registrator/mapping/labels/rows.ts";
 import type { Settings } from "../../../../registrator/mapping/labels/translation.ts";
 
-/** Matches the maps that enable a feature even when they are empty. */
+/** Matches the keys whose mere presence enables a feature, even with an empty map as their value, as in `tls: {}`. */
 const switches =
 	/(?:^|\.)(?:tls|compress|contenttype|sticky|cookie|http3|docker|swarm|\w+challenge|plugin\..*|encodedcharacters)$/;
 
@@ -26,7 +26,10 @@ export function valueAtPath(tree: unknown, ...path: readonly string[]): unknown 
 	}, tree);
 }
 
-/** Flattens a tree into the equivalent labels. Error: `IMPORT_INVALID`. */
+/**
+ * Flattens a tree into the equivalent labels, with lowercase keys. For example, `{ headers: { frameDeny: true } }`
+ * becomes `headers.framedeny=true`. Error: `IMPORT_INVALID`.
+ */
 export function flattenSettings(tree: unknown): Settings {
 	const settings = new Map<string, string>();
 	const set = (key: string, value: string) => {
@@ -39,7 +42,10 @@ export function flattenSettings(tree: unknown): Settings {
 		const children = isParent ? Object.entries(value ?? {}) : [];
 		for (const [name, child] of children) add(`${key}.${name.toLowerCase()}`, child);
 		if (children.length > 0) return;
-		if (!isParent || /custom\w+headers\./.test(key)) set(key, isParent ? "" : String(value));
+
+		// An empty map is dropped, unless it is a custom header (an empty value removes the header) or enables a feature.
+		if (!isParent) set(key, String(value));
+		else if (/custom\w+headers\./.test(key)) set(key, "");
 		else if (switches.test(key)) set(key, "true");
 	};
 

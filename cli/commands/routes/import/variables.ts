@@ -8,6 +8,7 @@ import { usesV3RuleSyntax } from "./rule-syntax.ts";
 import type { TraefikSetup } from "./setup.ts";
 import { groupSettings, isEnabled } from "./tree.ts";
 
+/** Maps each supported DNS provider to the environment variables that hold its credentials. */
 const credentials = new Map([
 	["cloudflare", "CF_DNS_API_TOKEN, or CF_API_EMAIL and CF_API_KEY"],
 	["rfc2136", "RFC2136_*"],
@@ -31,7 +32,7 @@ export function balancerVariables(all: Settings, setup: TraefikSetup, leftOut: s
 			`the DNS provider ${displayName(provider)}: the balancer only supports ${[...credentials.keys()].join(", ")}; use DISCO_ACME_DNS_COMMAND`,
 		);
 
-	if (acme.has("acme.eab.kid")) leftOut.push("the secret eab.hmacEncoded: set DISCO_ACME_EAB_HMAC to it");
+	if (acme.has("acme.eab.kid")) leftOut.push("the secret eab.hmacEncoded: copy its value to DISCO_ACME_EAB_HMAC");
 	if (isEnabled(acme, "acme.tlschallenge"))
 		leftOut.push("tlsChallenge: the balancer uses the HTTP-01 challenge on port 80, which must be open");
 
@@ -45,6 +46,7 @@ export function balancerVariables(all: Settings, setup: TraefikSetup, leftOut: s
 		DISCO_LABELS: isEnabled(all, "providers.docker") ? "traefik" : "",
 		DISCO_TRAEFIK_DEFAULT_RULE: readDefaultRule(all, leftOut),
 		DISCO_TRAEFIK_RULE_SYNTAX: usesV3RuleSyntax(setup) ? "v3" : "",
+		// Only entry points with unconventional names need to be mapped to a role.
 		DISCO_TRAEFIK_ENTRY_POINTS: joinUnique(
 			readEntryPoints(setup).flatMap(({ name, role }) =>
 				role === undefined || plainEntryPoint.test(name) || secureEntryPoint.test(name) ? [] : `${name}=${role}`,
@@ -52,17 +54,21 @@ export function balancerVariables(all: Settings, setup: TraefikSetup, leftOut: s
 		),
 		DISCO_BALANCER_BIND: joinUnique(boundAddresses(served, setup)),
 		DISCO_ACME_EMAIL: acme.get("acme.email"),
+		// Strip a user name and password from the URL.
 		DISCO_ACME_DIRECTORY: acme.get("acme.caserver")?.replace(/\/\/[^/]*@/, "//"),
 		DISCO_ACME_PROFILE: acme.get("acme.profile"),
 		DISCO_ACME_EAB_KID: acme.get("acme.eab.kid"),
-		DISCO_DNS_PROVIDER: secrets && provider,
+		DISCO_DNS_PROVIDER: secrets === undefined ? undefined : provider,
+		// Wildcard certificates need the DNS-01 challenge, and therefore a DNS provider.
 		DISCO_ACME_WILDCARDS: provider && joinUnique(wildcardDomains(all, setup)),
 		DISCO_TRUSTED_PROXIES: proxies,
 		DISCO_HTTP3: served.some((each) => isEnabled(each, "http3")) ? "true" : "",
 	};
 }
 
-/** Returns the default rule if the registrator can parse it. */
+/**
+ * Returns the Docker provider's default rule if the registrator can parse it. Otherwise adds the error to `leftOut`.
+ */
 function readDefaultRule(all: Settings, leftOut: string[]): string | undefined {
 	const text = all.get("providers.docker.defaultrule") ?? "";
 	try {
@@ -83,6 +89,7 @@ function joinUnique(items: readonly string[]): string {
  * DNS-01 challenge.
  */
 function pickResolver(all: Settings, leftOut: string[]): Settings {
+	// A lower rank is better. Each criterion outweighs all that follow it.
 	const rank = (each: Settings) =>
 		(!isEnabled(each, "acme") ? 4 : 0) +
 		(each.get("acme.caserver")?.includes("staging") ? 2 : 0) +
@@ -94,6 +101,7 @@ function pickResolver(all: Settings, leftOut: string[]): Settings {
 	return first?.[1] ?? new Map();
 }
 
+/** Returns the domains for which any `tls.domains` setting requests a wildcard certificate, without the `*.`. */
 function wildcardDomains(all: Settings, { routers, containers }: TraefikSetup): readonly string[] {
 	return [all, ...routers.values(), ...containers.map(({ labels }) => Object.entries(labels))]
 		.flatMap((pairs) => [...pairs].flatMap(([key, value]) => (/tls\.domains/i.test(key) ? splitList(value) : [])))
