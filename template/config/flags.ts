@@ -18,13 +18,16 @@ const list = (usage: string, placeholder: string) => ({ kind: "list", usage, pla
 
 /** The options of disco-template (RUNNER.md "Flags"). */
 export const optionSpecs = {
-	template: list("Template, its destination and a command to run after changes; may be repeated", "SRC:DST:CMD"),
+	template: list("Template, its destination and a command to run after changes; can be repeated", "SRC:DST:CMD"),
 	check: list(
 		"Command that must succeed before the file of the preceding -template is replaced; {{.Src}} is the new file",
 		"CMD",
 	),
 	verify: list("Command that must succeed after the file was replaced; otherwise the old file is restored", "CMD"),
-	config: list("Configuration file (HCL or JSON) or directory of such files; may be repeated, later ones win", "path"),
+	config: list(
+		"Configuration file (HCL or JSON) or directory of such files; can be repeated; later files take precedence",
+		"path",
+	),
 	once: bool("Render every template once, then exit"),
 	timeout: duration("With -once: exit with status 3 if data is still missing after this time"),
 	dry: bool("Print files to standard output instead of writing them; run no commands"),
@@ -52,10 +55,16 @@ export const optionSpecs = {
 	"exec-reload-signal": string("Signal to send after changes (default: restart the program)", "signal"),
 	"exec-splay": duration("Maximum random delay before a reload or restart (default: 0s)"),
 	"exec-env-pristine": bool("Start the program without the environment of disco-template"),
-	"exec-env-custom": list("Environment variable for the program; may be repeated", "NAME=VALUE"),
-	"exec-env-allowlist": list("Pass on only variables whose names match; may be repeated", "glob"),
-	"exec-env-denylist": list("Do not pass on variables whose names match; may be repeated", "glob"),
-	source: string("Read keys from etcd instead of an agent; TLS as in the -consul-ssl options", "etcd=HOST:PORT"),
+	"exec-env-custom": list("Environment variable for the program; can be repeated", "NAME=VALUE"),
+	"exec-env-allowlist": list(
+		"Pass only environment variables with matching names to the program; can be repeated",
+		"glob",
+	),
+	"exec-env-denylist": list(
+		"Do not pass environment variables with matching names to the program; can be repeated",
+		"glob",
+	),
+	source: string("Read keys from etcd instead of an agent; the -consul-ssl options configure TLS", "etcd=HOST:PORT"),
 	"consul-addr": {
 		...string("HTTP address of the agent (default: $CONSUL_HTTP_ADDR or 127.0.0.1:8500)", "host:port"),
 		aliases: ["consul"],
@@ -141,6 +150,7 @@ export const commandNames = ["balancer", "plan", "record", "status", "test"] as 
 
 /** The parsed command line. */
 export interface CommandLine {
+	/** The settings that a configuration file could also contain. They are merged over those from the files. */
 	readonly layer: ConfigLayer;
 	readonly warnings?: readonly string[];
 	readonly configPaths: readonly string[];
@@ -157,7 +167,7 @@ export interface CommandLine {
 }
 
 /**
- * Reads the command line. Errors (all with exit code 13): those of `lib/flags`, `ARGUMENT_UNEXPECTED`,
+ * Parses the command line. Errors (all with exit code 13): those of `lib/flags`, `ARGUMENT_UNEXPECTED`,
  * `SIGNAL_UNKNOWN`, `WAIT_INVALID`, `TEMPLATE_FLAG_EMPTY`.
  */
 export function parseCommandLine(args: readonly string[]): CommandLine {
@@ -279,6 +289,7 @@ function parseOptions(args: readonly string[]) {
 		const [extra] = flags.rest;
 		if (extra === undefined) return flags;
 
+		// Only the first argument can be a misspelled command.
 		const suggestion = extra === args[0] ? nearest(extra, commandNames) : undefined;
 		const advice = suggestion === undefined ? "options are written as -name value" : `did you mean ${suggestion}?`;
 		throw new DiscoError("ARGUMENT_UNEXPECTED", `extra argument "${extra}"; ${advice}`);
@@ -288,7 +299,7 @@ function parseOptions(args: readonly string[]) {
 }
 
 /**
- * Reads `-template`, `-check` and `-verify`. The latter two belong to the `-template` before them. Error:
+ * Returns one layer for each `-template`. A `-check` or `-verify` belongs to the `-template` before it. Error:
  * `FLAG_MISPLACED`.
  */
 function templateLayers(flags: readonly { readonly name: string; readonly text: string }[]): readonly TemplateLayer[] {

@@ -20,7 +20,7 @@ const backend: Rows<HaproxyBackendLayer> = {
 	empty_hold: to("emptyHoldMs", durationMs),
 };
 
-const backends: Field<readonly HaproxyBackendLayer[]> = {
+const backendsField: Field<readonly HaproxyBackendLayer[]> = {
 	decode: (entries, path) =>
 		field
 			.labelled(toFields(backend))
@@ -28,14 +28,14 @@ const backends: Field<readonly HaproxyBackendLayer[]> = {
 			.map(({ label, content }) => ({ ...toLayer(backend, content), name: label })),
 };
 
-/** Reads any number of `haproxy { }` blocks. */
+/** Returns the field that decodes any number of `haproxy { }` blocks. */
 export function haproxyBlocks(command: Field<Command>): Field<readonly HaproxyLayer[]> {
 	const block: Rows<HaproxyLayer> = {
 		socket: to("sockets", texts),
 		config: to("file", text),
 		reload: to("reload", command),
 		reload_timeout: to("reloadTimeoutMs", durationMs),
-		backend: to("backends", backends),
+		backend: to("backends", backendsField),
 		poll: to("pollMs", durationMs),
 		timeout: to("timeoutMs", durationMs),
 	};
@@ -48,9 +48,10 @@ export function haproxyBlocks(command: Field<Command>): Field<readonly HaproxyLa
 	};
 }
 
-/** Returns all blocks with their defaults. Error: `CONFIG_VALUE_INVALID`. */
+/** Validates the `haproxy` blocks and fills in their defaults. Error: `CONFIG_VALUE_INVALID`. */
 export function haproxyConfigs(layers: readonly HaproxyLayer[]): readonly HaproxyConfig[] {
 	const configs = layers.map(haproxyConfig);
+
 	const names = configs.flatMap((config) => config.backends.map(({ name }) => name));
 	const duplicate = names.find((name, position) => names.indexOf(name) < position);
 	if (duplicate !== undefined) {
@@ -85,6 +86,8 @@ function haproxyConfig(layer: HaproxyLayer): HaproxyConfig {
 		reload: layer.reload,
 		reloadTimeoutMs: layer.reloadTimeoutMs ?? 30_000,
 		backends,
+		// Backends that a template declares have no block of their own, so they use the first backend's settings, or the
+		// defaults.
 		declared: backends[0] ?? backendConfig({ name: "declared" }),
 		pollMs: atLeast(layer.pollMs ?? 1_000, 50, "haproxy.poll"),
 		timeoutMs: atLeast(layer.timeoutMs ?? 2_000, 10, "haproxy.timeout"),
@@ -140,6 +143,8 @@ function backendConfig(layer: HaproxyBackendLayer): HaproxyBackendConfig {
 	const slots = layer.slots ?? slotsDefault;
 	if (slots < 1 || slots > slotsMax) throw invalid(`${path}.slots: ${slots} is not a number from 1 to ${slotsMax}`);
 
+	// These options are also sent to HAProxy's socket, where ";" or a newline would start another command. In the file,
+	// "#" would start a comment.
 	const line = (layer.serverLine ?? "").trim();
 	const forbidden = /[;#\n\r]/.exec(line)?.[0];
 	if (forbidden !== undefined) {
@@ -152,8 +157,8 @@ function backendConfig(layer: HaproxyBackendLayer): HaproxyBackendConfig {
 		throw invalid(`${path}.server_line: "${word}" is set from the catalog; remove it`);
 	}
 
-	const slowStart =
-		layer.slowStartMs === undefined || layer.slowStartMs === 0 ? "" : `slowstart ${layer.slowStartMs}ms`;
+	const hasSlowStart = layer.slowStartMs !== undefined && layer.slowStartMs !== 0;
+	const slowStart = hasSlowStart ? `slowstart ${layer.slowStartMs}ms` : "";
 	return {
 		name,
 		service: layer.service ?? name,

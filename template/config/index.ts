@@ -1,4 +1,4 @@
-/** Turns flags, files and variables into one frozen `RuntimeConfig`. */
+/** Turns flags, configuration files and environment variables into one frozen `RuntimeConfig`. */
 
 export { acmeDirectories } from "./acme.ts";
 export { withSource } from "./commands.ts";

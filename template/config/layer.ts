@@ -13,7 +13,7 @@ export interface ConfigLayer {
 	readonly nomad?: NomadLayer;
 	readonly templates?: readonly TemplateLayer[];
 	readonly groups?: readonly GroupLayer[];
-	/** `etcd=ADDRESS` */
+	/** A source of keys other than the agent, in the form `etcd=ADDRESS`. */
 	readonly source?: string;
 	readonly http?: string;
 	readonly announce?: string;
@@ -36,7 +36,7 @@ export interface ConfigLayer {
 	readonly retriesCommands?: boolean;
 	readonly haproxy?: readonly HaproxyLayer[];
 	readonly routes?: RoutesLayer;
-	/** Partials for all templates. */
+	/** Paths and globs of files whose definitions every template can call. */
 	readonly partials?: readonly string[];
 }
 
@@ -184,7 +184,10 @@ export interface GroupLayer {
 	readonly wait?: WaitLayer;
 }
 
-/** Merges two layers; `later` overrides `earlier`. Templates and lists of variables are concatenated. */
+/**
+ * Merges two layers; `later` overrides `earlier`. Blocks are merged key by key. The lists of templates, groups,
+ * partials, `haproxy` blocks and environment variables are concatenated.
+ */
 export function mergeLayers(earlier: ConfigLayer, later: ConfigLayer): ConfigLayer {
 	return {
 		...earlier,
@@ -216,6 +219,7 @@ function mergeConsul(earlier: ConsulLayer, later: ConsulLayer): ConsulLayer {
 	};
 }
 
+/** Merges the connection settings for Vault or Nomad. */
 function mergeServer<T extends ServerLayer>(earlier: T, later: T): T {
 	return {
 		...earlier,

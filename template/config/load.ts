@@ -15,11 +15,11 @@ import type { RuntimeConfig } from "./types.ts";
 const fileBytesMax = 16 * 1024 * 1024;
 
 /**
- * Loads the whole configuration: the environment, then the `-config` files in order, then `$CT_LOCAL_CONFIG`, then the
- * flags.
+ * Loads the complete configuration from these sources, of which later ones override earlier ones: the environment, the
+ * `-config` files in order, `$CT_LOCAL_CONFIG`, and the flags.
  *
- * Errors (all with exit code 15): `CONFIG_UNREADABLE`, `CONFIG_SYNTAX` and those of the schema and the defaults; each
- * message begins with the file.
+ * Errors (all with exit code 15): `CONFIG_UNREADABLE`, `CONFIG_SYNTAX`, and those from decoding and validating the
+ * settings. Each message begins with the file's name.
  */
 export function loadConfig(
 	commandLine: CommandLine,
@@ -37,6 +37,7 @@ export function loadConfig(
 	const compat = commandLine.compat || variables["DISCO_COMPAT"] === "1";
 	const merged = layers.reduce(mergeLayers);
 	const config = finalizeConfig(merged, { ...commandLine, compat });
+	// With `-compat`, the additional checks and warnings below are skipped.
 	if (compat) return config;
 
 	if (!config.dry) rejectOverwrittenSource(config);
@@ -44,8 +45,8 @@ export function loadConfig(
 }
 
 /**
- * Loads only the text of a configuration file, with all defaults, but without environment and flags. Errors: see
- * `loadConfig`.
+ * Loads a configuration from the text of one file, and fills in the defaults. The environment and the flags are
+ * ignored. Errors: see `loadConfig`.
  */
 export function loadConfigText(text: string, name: string): RuntimeConfig {
 	const mode = { once: false, dry: false, diff: false, noCommands: false, parseOnly: false, compat: false };
@@ -72,9 +73,8 @@ function readConfigFile(file: string): string {
 		return readTextFileSync(file, { maxBytes: fileBytesMax });
 	} catch (error) {
 		const text = describeError(error);
-		throw new DiscoError("CONFIG_UNREADABLE", `config: ${text.startsWith(file) ? "" : `${file}: `}${text}`, {
-			cause: error,
-		});
+		const filePrefix = text.startsWith(file) ? "" : `${file}: `;
+		throw new DiscoError("CONFIG_UNREADABLE", `config: ${filePrefix}${text}`, { cause: error });
 	}
 }
 

@@ -6,7 +6,7 @@ import { DiscoError } from "../../lib/errors.ts";
 import type { ConfigLayer, TemplateLayer } from "./layer.ts";
 import type { RuntimeConfig, TemplateConfig } from "./types.ts";
 
-/** Common file modes without their leading zero, which HCL and JSON read as decimal numbers. */
+/** Common file modes as they look if the leading zero is forgotten. HCL and JSON then read them as decimal numbers. */
 const decimalModes: ReadonlySet<number> = new Set([
 	400, 440, 444, 500, 550, 555, 600, 640, 644, 660, 664, 666, 700, 750, 755, 770, 775, 777,
 ]);
@@ -42,7 +42,9 @@ function* sharedDestinations(config: RuntimeConfig): Iterable<string> {
 	);
 
 	for (const [path, templates] of groupBy(writers, ({ destination }) => canonicalPath(destination))) {
-		if (templates.length === 1 || (existsSync(path) && !statSync(path).isFile())) continue;
+		if (templates.length === 1) continue;
+		// Several templates can safely write to a device or a pipe, such as /dev/stdout.
+		if (existsSync(path) && !statSync(path).isFile()) continue;
 
 		const names = templates.map(({ source }) => source ?? "(dynamic)").join(" and ");
 		yield `${names} have the same destination ${path} and overwrite each other; give each template its own destination`;
@@ -58,8 +60,8 @@ function templateMistakes(template: TemplateLayer): readonly string[] {
 	if (command && exec?.command) mistakes.push("command has no effect, because exec.command replaces it");
 	if (user && uid !== undefined) mistakes.push("uid has no effect, because user replaces it");
 	if (group && gid !== undefined) mistakes.push("gid has no effect, because group replaces it");
-	if (template.onFail && !command && !exec?.command && !template.verify)
-		mistakes.push("on_fail needs a command or verify");
+	const hasActionThatCanFail = Boolean(command || exec?.command || template.verify);
+	if (template.onFail && !hasActionThatCanFail) mistakes.push("on_fail needs a command or verify");
 
 	return mistakes.map((mistake) => `template for ${template.destination ?? "no file"}: ${mistake}`);
 }
@@ -72,7 +74,8 @@ function* unusedSettings({ exec, logFile }: ConfigLayer, config: RuntimeConfig):
 	if (config.exec?.mode === "supervise" && exec?.timeoutMs && !config.once) {
 		yield 'exec.timeout has no effect on a supervised program; for a command that exits, set exec.mode = "command"';
 	}
-	if (config.exec?.mode === "command" && (exec?.killSignal ?? exec?.killTimeoutMs) !== undefined) {
+	const hasKillSettings = exec?.killSignal !== undefined || exec?.killTimeoutMs !== undefined;
+	if (config.exec?.mode === "command" && hasKillSettings) {
 		yield "exec.kill_signal and exec.kill_timeout have no effect on a command; use exec.timeout to limit it";
 	}
 

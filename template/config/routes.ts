@@ -9,7 +9,10 @@ import { acmeConfig } from "./acme.ts";
 import { dnsRecordsConfig } from "./dns-records.ts";
 import { block, to } from "./rows.ts";
 
-/** The data directory contains sockets, and a socket path can be at most 107 bytes long. */
+/**
+ * The data directory contains sockets, and a socket path can be at most 107 bytes long. This limit leaves room for the
+ * sockets' names.
+ */
 const dataDirLengthMax = 75;
 const tcpPortsMax = 1_000;
 
@@ -30,7 +33,10 @@ export const routeSettings = {
 		"command",
 		"Hook for the DNS-01 challenge; called with present or cleanup, the name and the value",
 	),
-	"acme-wildcards": list("domains", "Serve these domains and the hosts directly below each with one certificate"),
+	"acme-wildcards": list(
+		"domains",
+		"Use one wildcard certificate for each of these domains and the hosts directly below it",
+	),
 	"acme-profile": text("name", "Kind of certificate to order, such as shortlived"),
 	"dns-provider": text("name", "Use the DNS-01 challenge, with cloudflare, rfc2136, route53 or command"),
 	"dns-records": list(
@@ -39,7 +45,7 @@ export const routeSettings = {
 	),
 	"public-address": list(
 		"addresses",
-		"Addresses of this machine for these records, or none (default: its public addresses)",
+		"Addresses of this machine for -dns-records, or none (default: its public addresses)",
 	),
 	"dns-wait": int("seconds", "Wait this long for a new DNS record, instead of querying the name servers"),
 	certificates: text("dir", "Directory with your own certificates and keys (PEM)"),
@@ -52,15 +58,18 @@ export const routeSettings = {
 	http3: bool("", "Also serve HTTP/3, on the same port number as HTTPS (UDP)"),
 	"tls-ciphers": list(
 		"names",
-		"Accept only these ciphers with TLS 1.2: OpenSSL's names, or ecdhe (default: OpenSSL's list)",
+		"Accept only these ciphers with TLS 1.2; specify OpenSSL cipher names, or ecdhe (default: OpenSSL's list)",
 	),
 	"wait-for-ports": bool("", "Wait while another program is using one of the ports, instead of exiting"),
 	"tcp-ports": list("ports", "Ports that tcp:// routes may use, such as 5432,7000-7010"),
 	"link-port": int(
 		"port",
-		"Port of the mTLS link between the machines of disco-edge (default there: 8303); 0 disables it",
+		"Port of the mTLS link between disco-edge machines (default in disco-edge: 8303); 0 disables it",
 	),
-	"trusted-proxies": list("networks", "Clients whose X-Forwarded headers are kept; also lan, cloudflare, tailscale"),
+	"trusted-proxies": list(
+		"networks",
+		"Clients whose X-Forwarded headers are kept; also accepts lan, cloudflare, tailscale",
+	),
 	user: text(
 		"name",
 		"User to switch to after opening the ports (default for root: the balancer's own user, or nobody)",
@@ -72,7 +81,7 @@ export const routeSettings = {
 	partials: text("dir", "Directory with global.tpl, frontend.tpl, backend.tpl, 503.html and partials for ROUTE_USE"),
 	tags: text("fabio", "Also read fabio's urlprefix- tags"),
 	"by-name": bool("", "Also serve each service without a route at http://NAME.localhost"),
-	"names-only": bool("", "Serve only these names, without routes, HTTPS or access to keys"),
+	"names-only": bool("", "Serve only the NAME.localhost names of -by-name, without routes, HTTPS or access to keys"),
 	program: text("program", "The balancer's executable (default: haproxy or nginx)"),
 };
 
@@ -95,10 +104,11 @@ export const routesBlock = block<RoutesLayer>({
 	config: to<RoutesLayer, "config">("config", field.text),
 });
 
-/** Returns the `routes` block with its defaults. Error: `CONFIG_VALUE_INVALID`. */
+/** Validates the `routes` block and fills in its defaults. Error: `CONFIG_VALUE_INVALID`. */
 export function routesConfig(layer: RoutesLayer) {
 	const { kind = "haproxy", config: file, tags = "" } = layer;
-	if (kind !== "haproxy" && kind !== "nginx") throw invalid("kind", `"${kind}" is not haproxy or nginx`);
+	if (kind !== "haproxy" && kind !== "nginx")
+		throw invalid("kind", `invalid value "${kind}"; expected haproxy or nginx`);
 	if (file === undefined) throw invalid("config", "is missing; specify the destination of the balancer's template");
 	if (tags !== "" && tags !== "fabio")
 		throw invalid("tags", `"${tags}" is not supported; the only valid value is fabio`);
@@ -114,7 +124,9 @@ export function routesConfig(layer: RoutesLayer) {
 	const httpPort = validatePort(layer["http-port"] ?? 80, "http_port");
 	const httpsPort = validatePort(layer["https-port"] ?? 443, "https_port");
 	const tcpPorts = parseTcpPorts(layer["tcp-ports"] ?? []);
-	if (!namesOnly && new Set([httpPort, httpsPort, ...tcpPorts]).size < tcpPorts.length + 2) {
+	const distinctPorts = new Set([httpPort, httpsPort, ...tcpPorts]);
+	const hasDuplicatePorts = distinctPorts.size < tcpPorts.length + 2;
+	if (!namesOnly && hasDuplicatePorts) {
 		throw invalid("http_port", "http_port, https_port and tcp_ports must all differ");
 	}
 
@@ -134,12 +146,12 @@ export function routesConfig(layer: RoutesLayer) {
 		httpPort,
 		httpsPort,
 		http3: layer.http3 === true && !namesOnly,
-		tlsCiphers: (layer["tls-ciphers"] ?? []).flatMap((given) => {
-			const ciphers = ciphersNamed(given);
+		tlsCiphers: (layer["tls-ciphers"] ?? []).flatMap((name) => {
+			const ciphers = ciphersNamed(name);
 			if (ciphers === undefined)
 				throw invalid(
 					"tls_ciphers",
-					`"${given}" is not one of ${[allCiphers, ...knownCiphers].join(", ")}; separate several with commas`,
+					`"${name}" is not one of ${[allCiphers, ...knownCiphers].join(", ")}; separate several with commas`,
 				);
 			return ciphers;
 		}),
@@ -172,7 +184,7 @@ function parseAccessLogFormat(given: string, kind: string): "" | "short" | "json
 
 	const format = given.toLowerCase();
 	if (format !== "json" && format !== "haproxy")
-		throw invalid("access_log", `"${given}" is not true, false, json or haproxy`);
+		throw invalid("access_log", `invalid value "${given}"; expected true, false, json or haproxy`);
 	if (kind === "nginx") throw invalid("access_log", `the format ${format} needs HAProxy, but the balancer is nginx`);
 	return format;
 }
@@ -180,7 +192,9 @@ function parseAccessLogFormat(given: string, kind: string): "" | "short" | "json
 function resolveDataDir(given: string | undefined): string {
 	if (given === undefined) throw invalid("data_dir", "is missing");
 	const dir = resolve(given);
-	// HAProxy's certificate lists and arguments do not support quoting.
+
+	// The path is used in HAProxy's certificate lists and arguments, which do not support quoting, so it must not contain
+	// special characters.
 	if (!/^[\w./@+-]+$/.test(dir) || dir.length > dataDirLengthMax) {
 		throw invalid(
 			"data_dir",
@@ -196,9 +210,10 @@ function parseTcpPorts(ranges: readonly string[]): readonly number[] {
 		const [, first, last = first] = /^(\d+)(?:-(\d+))?$/.exec(range) ?? [];
 		if (first === undefined || Number(last) < Number(first))
 			throw invalid("tcp_ports", `"${range}" is not a port or a range (FIRST-LAST)`);
+
 		for (let port = Number(first); port <= Number(last); port++) {
-			if (ports.add(validatePort(port, "tcp_ports")).size > tcpPortsMax)
-				throw invalid("tcp_ports", `the limit is ${tcpPortsMax} ports`);
+			ports.add(validatePort(port, "tcp_ports"));
+			if (ports.size > tcpPortsMax) throw invalid("tcp_ports", `the limit is ${tcpPortsMax} ports`);
 		}
 	}
 	return [...ports];

@@ -1,6 +1,11 @@
 import { type Decoded, type Field, type Fields, field } from "../../lib/hcl/index.ts";
 
-/** Maps each key of a block to the way its value is read and to its name in the layer. */
+/**
+ * A table that describes a block of a configuration file. It has one row for each key, which says how the value is
+ * decoded and which property of the layer (the parsed settings) receives it. For example, the row
+ * `slow_start: to("slowStartMs", durationMs)` decodes the key `slow_start` as a duration and stores it as
+ * `slowStartMs`.
+ */
 export type Rows<Layer> = Readonly<Record<string, Row<Layer>>>;
 
 type Row<Layer> = { [Name in keyof Layer]-?: { readonly name: Name; readonly field: Field<unknown> } }[keyof Layer];
@@ -10,7 +15,10 @@ export function to<Layer, Name extends keyof Layer>(name: Name, as: Field<NonNul
 	return { name, field: as } as Row<Layer>;
 }
 
-/** Reads a block with these keys; if it is repeated, the last one is used, as in consul-template. */
+/**
+ * Returns the field that decodes a block with these keys. If the block is repeated, the last one is used, as in
+ * consul-template.
+ */
 export function block<Layer>(rows: Rows<Layer>): Field<Layer> {
 	const whole = field.object(toFields(rows));
 	return { decode: (entries, path) => toLayer(rows, whole.decode(entries, path)) };

@@ -33,17 +33,17 @@ export interface TemplateConfig {
 	readonly group?: string;
 	readonly backup: boolean;
 	/**
-	 * If set, behave like consul-template: a symbolic link is replaced, and a different mode alone does not cause a
-	 * write.
+	 * If set, the file is written as consul-template does: a symbolic link at the destination is replaced, and the file
+	 * is not rewritten if only its permissions differ.
 	 */
 	readonly compat?: boolean;
 	readonly createDirs: boolean;
 	readonly errorOnMissingKey: boolean;
-	/** Whether a failed render makes the program exit; if undefined, the mode decides (`-once`, `-compat`). */
+	/** Whether a failed render makes the program exit. If undefined, it depends on `-once` and `-compat`. */
 	readonly errorFatal?: boolean;
 	readonly leftDelimiter: string;
 	readonly rightDelimiter: string;
-	/** Overrides the global setting, which applies if this is undefined. */
+	/** Overrides the global `wait` setting. If undefined, the global setting applies. */
 	readonly wait?: WaitConfig;
 	readonly sandboxPath?: string;
 	/** Glob patterns for the functions that are disabled, and fail when called. */
@@ -57,15 +57,18 @@ export interface TemplateConfig {
 	readonly verifyTimeoutMs: number;
 	/** What to do if `command` or `verify` fails. */
 	readonly onFail: OnFail;
-	/** How long the data may go unconfirmed before `onStale` takes effect; undefined means no limit. */
+	/**
+	 * How long the file's data may go without being confirmed by its source before `onStale` takes effect; undefined
+	 * means no limit.
+	 */
 	readonly maxAgeMs?: number;
 	readonly onStale: OnStale;
 	/**
-	 * A pipeline in the Go template language. The template is executed once for each of its elements, with the element as
-	 * dot.
+	 * A pipeline in the Go template language. The template is executed once for each element of the pipeline's result,
+	 * with that element as `.`.
 	 */
 	readonly forEach?: string;
-	/** Whether to remove the files of elements that no longer exist. */
+	/** With `forEach`: whether to remove the files of elements that no longer exist. */
 	readonly prune: boolean;
 }
 
@@ -90,7 +93,10 @@ export interface LimitsConfig {
 /** Templates that are written together or not at all, followed by a single command. */
 export interface GroupConfig {
 	readonly name: string;
-	/** The templates. They have no actions and no `wait` of their own. */
+	/**
+	 * The templates in the group. They have no actions or `wait` setting of their own, and use those of the group
+	 * instead.
+	 */
 	readonly templates: readonly TemplateConfig[];
 	readonly actions: ActionsConfig;
 	readonly wait?: WaitConfig;
@@ -143,16 +149,20 @@ export interface TlsConfig {
 }
 
 /**
- * How the `-exec` command is run. `supervise`: it is a long-running program, and disco-template exits when it does.
- * `command`: it runs to completion after each change. The other two modes start it as a program and switch to `command`
- * if it exits: `reload-word` (`nginx -s reload`) with any status, `reload-option` (`--reload`) only with status 0.
+ * How the `-exec` command is run:
+ * - `supervise`: it is a long-running program, and disco-template exits when the program does.
+ * - `command`: it runs to completion after each change.
+ * - `reload-word`: it contains the word "reload" (`nginx -s reload`). It starts in `supervise` mode, and switches to
+ *   `command` mode if it exits with any status.
+ * - `reload-option`: it has an option such as `--reload`. Like `reload-word`, but it switches only if it exits with
+ *   status 0.
  */
 export type ExecMode = "supervise" | "command" | "reload-word" | "reload-option";
 
 export interface ExecConfig {
 	readonly command: Command;
 	readonly mode: ExecMode;
-	/** The time limit when it runs as a command; 0 means no limit. */
+	/** The time limit in `command` mode; 0 means no limit. */
 	readonly timeoutMs: number;
 	readonly environment: EnvironmentFilter;
 	readonly scope: StopScope;
@@ -186,7 +196,7 @@ export type { SocketAddress };
  * (docs/reference/load-balancing.md).
  */
 export interface HaproxyConfig {
-	/** At least one socket; all get the same servers. */
+	/** The sockets of the HAProxy processes; there is at least one. All processes get the same servers. */
 	readonly sockets: readonly SocketAddress[];
 	/**
 	 * The file that HAProxy reads, which one of the templates must write; undefined if disco-template does not write it.
@@ -197,7 +207,7 @@ export interface HaproxyConfig {
 	readonly reloadTimeoutMs: number;
 	/** The backends. Their names are unique among all blocks. */
 	readonly backends: readonly HaproxyBackendConfig[];
-	/** The settings of the backends that templates declare. */
+	/** The settings for backends that a template declares itself, and that therefore have no `backend` block. */
 	readonly declared: HaproxyBackendConfig;
 	/** How often to check whether HAProxy was restarted. */
 	readonly pollMs: number;
@@ -219,13 +229,19 @@ export interface HaproxyBackendConfig {
 	readonly slots: number;
 	/** The options that follow the weight on each server's line. */
 	readonly serverLine: string;
-	/** How long an empty list of instances must persist before it is accepted, if the agent has lost its data. */
+	/**
+	 * After the agent has lost its data, an empty list of instances may be wrong, so it is only applied once it has
+	 * persisted for this long.
+	 */
 	readonly emptyHoldMs: number;
 }
 
-/** The complete configuration, parsed once. The rest of the program never reads flags, files or variables. */
+/**
+ * The complete configuration, parsed once. The rest of the program never reads flags, configuration files or
+ * environment variables.
+ */
 export interface RuntimeConfig {
-	/** Warnings about settings that have no effect, or probably not the intended one. */
+	/** Warnings about settings that have no effect, or probably do not have the intended effect. */
 	readonly warnings?: readonly string[];
 	readonly consul: ConsulConfig;
 	readonly secrets: VaultConfig;
@@ -249,11 +265,14 @@ export interface RuntimeConfig {
 	readonly noCommands: boolean;
 	/** Listen address for health, metrics and the status of the templates. */
 	readonly http?: { readonly host: string; readonly port: number };
-	/** What disco's web UI shows: nothing, everything except values, or also the latest changes to the files. */
+	/**
+	 * What disco's web UI shows about this process: nothing (`off`), everything except values (`state`), or also the
+	 * latest changes to the files (`changes`).
+	 */
 	readonly announce: "off" | "state" | "changes";
 	/** Reload a template when its source changes. */
 	readonly watchTemplates: boolean;
-	/** Whether a command may run more than once for one change. */
+	/** Whether a failed command is retried, in which case it can run more than once for one change. */
 	readonly retriesCommands: boolean;
 	readonly parseOnly: boolean;
 	/** Behave like consul-template even where our default is better. */
@@ -264,14 +283,14 @@ export interface RuntimeConfig {
 	readonly logFormat: "text" | "json" | "ecs";
 	readonly logFile?: LogFileConfig | undefined;
 	readonly pidFile?: string;
-	/** The default quiescence timer for all templates, if there is one. */
+	/** The default wait settings for all templates, if there are any. */
 	readonly wait?: WaitConfig | undefined;
 	/** Maximum age of stale responses; 0 disables stale queries. */
 	readonly maxStaleMs: number;
 	readonly blockQueryWaitMs: number;
 	/**
-	 * With `-once`, a key that does not exist is an error after one wait; otherwise the program would wait for it
-	 * forever.
+	 * Whether, with `-once`, it is an error if a key is still missing after one blocking query. If this is false, the
+	 * program waits for the key indefinitely.
 	 */
 	readonly errOnFailedLookup: boolean;
 	readonly dedup?: DedupConfig | undefined;

@@ -18,7 +18,8 @@ export function leafDependency(service: string): Dependency {
 		local: true,
 		secret: ["PrivateKeyPEM"],
 		async fetch({ client }, options) {
-			// The agent holds the certificate itself, so the consistency mode for servers does not apply.
+			// The agent serves this certificate itself instead of querying a server, so the requested consistency mode does
+			// not apply.
 			const response = await client.authority.serviceCertificate(service, { ...options, consistency: "default" });
 			return toFetched(response, response.value);
 		},

@@ -3,7 +3,7 @@ import type { Dependency } from "./dependency.ts";
 import { sortedStrings } from "./order.ts";
 import { pollingFetch } from "./poll.ts";
 
-/** This endpoint does not support blocking queries, so it is polled. */
+/** The endpoint that lists datacenters does not support blocking queries, so it is polled at this interval. */
 const pollMs = 15_000;
 
 /** Reads the sorted names of all datacenters or, with `ignoreFailing`, only of those that respond. */

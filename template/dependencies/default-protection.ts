@@ -5,7 +5,10 @@ import { isProtectiveSet } from "../../lib/routes/protection.ts";
 import { type Dependency, toFetched } from "./dependency.ts";
 
 /**
- * Whether the default option set protects all routes. `unknown` means that the token is not allowed to read the set.
+ * Whether the default option set (the route options in the KV store that apply to every route) restricts access:
+ * - `protects`: it does, so all routes are protected.
+ * - `open`: it does not, or it does not exist.
+ * - `unknown`: the token is not allowed to read it.
  */
 export type DefaultProtection = "protects" | "open" | "unknown";
 
@@ -28,6 +31,7 @@ export const defaultProtectionDependency: Dependency = {
 		} catch (error) {
 			if (!isHttpStatus(error, 403)) throw error;
 
+			// The first read (index 0) returns immediately. Later ones pause, as a blocking query would.
 			if (options.index > 0) await pause(deniedRetryMs, clock, options.signal);
 			return { value: "unknown", index: 1, lastContactMs: 0, filteredByAcls: true };
 		}

@@ -16,7 +16,10 @@ export interface FetchContext {
 	readonly nomad?: NomadRead;
 }
 
-/** Options for one read of a dependency, which the watch sets. */
+/**
+ * Options for one read of a dependency. They are set by the watch, which is the loop that keeps the dependency's data
+ * up to date.
+ */
 export interface FetchOptions {
 	/** 0 requests the current value. With any other index, the read blocks until there is a newer value. */
 	readonly index: number;
@@ -27,13 +30,13 @@ export interface FetchOptions {
 
 /** The result of a read. */
 export interface Fetched {
-	/** The value. If it is undefined, it does not exist (yet), so the template waits and the watch continues. */
+	/** Undefined if the data does not exist (yet). The template then waits, and the watch keeps reading. */
 	readonly value: unknown;
 	/** Index for the next read. */
 	readonly index: number;
 	/** How long ago the responding server last had contact with the leader; 0 if the data does not come from a server. */
 	readonly lastContactMs: number;
-	/** Set if entries are missing because of the token. */
+	/** Set if entries were left out because the token is not allowed to read them. */
 	readonly filteredByAcls?: true;
 }
 
@@ -50,16 +53,16 @@ export interface Dependency {
 	 */
 	readonly noRetry?: true;
 	/**
-	 * Set if the data must not be shared, because it is secret or specific to this machine. Each process reads its own
-	 * copy.
+	 * Set if the data must not be shared with other processes (`-dedup`), because it is secret or specific to this
+	 * machine. Each process reads its own copy.
 	 */
 	readonly local?: true;
 	/**
-	 * Set if this is a single key in the agent's own datacenter, which can be read together with others in one
+	 * The key, if the dependency reads a single key in the agent's datacenter. Such keys can be read together in one
 	 * transaction.
 	 */
 	readonly key?: string;
-	/** Set if the value lists the instances of this service in the agent's own datacenter. */
+	/** The service's name, if the value lists the instances of a service in the agent's datacenter. */
 	readonly service?: string;
 	/** The members of the value that must never be shown, such as `Auth.ClientToken`. */
 	readonly secret?: readonly string[];

@@ -24,6 +24,7 @@ export function fileDependency(text: string, sandbox?: string): Dependency {
 		const info = await stat(resolvedPath).catch((error: unknown) => fail("stat", path, error));
 		if (info.isDirectory()) throw new DiscoError("FILE_UNREADABLE", `read ${path}: is a directory`);
 
+		// The contents are only read again if the file's metadata has changed.
 		const stamp = `${resolvedPath} ${info.mtimeMs} ${info.size} ${info.ino}`;
 		if (cached?.stamp !== stamp) {
 			const content = await readBytes(resolvedPath)

@@ -11,6 +11,7 @@ const pollMs = 10_000;
  * must not be able to block all of them.
  */
 const lookupsMax = 2;
+/** The callbacks that resume the lookups that are waiting for their slot. */
 const waiting: (() => void)[] = [];
 let running = 0;
 
@@ -39,6 +40,7 @@ export function hostAddressReader(host: string): () => Promise<string> {
 				.map(({ address }) => address);
 			if (!found.includes(latest)) latest = found[0] ?? "";
 		} catch (error) {
+			// EAI_AGAIN means that no name server responded, so the last result is kept. Any other error clears it.
 			if (errorCode(error) !== "EAI_AGAIN") latest = "";
 		}
 		return latest;

@@ -16,8 +16,8 @@ export function keyListDependency(text: string): Dependency {
 }
 
 /**
- * Like `keyListDependency`, but for `safeLs` and `safeTree`: it has no value while their result would be empty. Error:
- * `DEPENDENCY_FORMAT`.
+ * Like `keyListDependency`, but for `safeLs` (`children`) and `safeTree` (`descendants`). It has no value while the
+ * function's result would be empty, so the template waits. Error: `DEPENDENCY_FORMAT`.
  */
 export function safeKeyListDependency(text: string, part: "children" | "descendants"): Dependency {
 	const selectVisible = part === "children" ? directChildren : descendants;
@@ -60,12 +60,15 @@ export const descendants = memoize((pairs) => pairs.filter(({ Key }) => Key !== 
 
 type Pairs = readonly KeyPairRecord[];
 
-/** Memoizes a function by the identity of its list, so that results derived from its return value can be reused. */
-function memoize(part: (pairs: Pairs) => Pairs): (pairs: Pairs) => Pairs {
-	const parts = new WeakMap<Pairs, Pairs>();
+/**
+ * Memoizes a function by the identity of its argument. The same input list then always yields the same output list, so
+ * callers can also cache what they derive from the output.
+ */
+function memoize(select: (pairs: Pairs) => Pairs): (pairs: Pairs) => Pairs {
+	const cache = new WeakMap<Pairs, Pairs>();
 	return (pairs) => {
-		const known = parts.get(pairs) ?? part(pairs);
-		parts.set(pairs, known);
-		return known;
+		const selected = cache.get(pairs) ?? select(pairs);
+		cache.set(pairs, selected);
+		return selected;
 	};
 }

@@ -6,8 +6,8 @@ import { buildGrammar, dependencyId, matchArgument, pieces, withPrefix } from ".
 const grammar = buildGrammar(pieces.key, pieces.query, pieces.datacenter);
 
 /**
- * Reads the value of a key as text. It has no value while the key is missing, so that `key` waits. Error:
- * `DEPENDENCY_FORMAT`.
+ * Reads the value of a key as text. It has no value while the key is missing, so that the template function `key` waits
+ * for it. Error: `DEPENDENCY_FORMAT`.
  */
 export function keyDependency(text: string): Dependency {
 	return keyValue("kv.block", text, undefined);

@@ -18,6 +18,7 @@ export function nodesDependency(text: string): Dependency {
 			});
 
 			const records = response.value.map(nodeRecord);
+			// With `near`, the agent has already sorted the nodes by round-trip time.
 			if (near === undefined) {
 				records.sort(
 					byFields(

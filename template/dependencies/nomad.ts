@@ -10,7 +10,7 @@ const listGrammar = buildGrammar("/?(?<path>[^@]*)", namespaceAndRegion);
 const servicesGrammar = buildGrammar(pieces.datacenter);
 const serviceGrammar = buildGrammar(pieces.tag, pieces.serviceName, pieces.datacenter);
 
-/** The fields of a variable that lists also include. Times are in nanoseconds. */
+/** The metadata of a Nomad variable, which is all that a list of variables contains. Times are in nanoseconds. */
 export interface VariableMeta {
 	readonly Namespace: string;
 	readonly Path: string;
@@ -24,6 +24,7 @@ export interface Variable extends VariableMeta {
 	readonly Items: Readonly<Record<string, string>>;
 }
 
+/** An instance of a service, as Nomad's API returns it. */
 interface Registration {
 	readonly ID: string;
 	readonly ServiceName: string;
@@ -60,7 +61,10 @@ function variableQuery(kind: string, text: string, convert: (variable: Variable 
 	return { ...query(id, `var/${path}`, { namespace, region }, convert), local: true };
 }
 
-/** Reads `PATH[@NAMESPACE[.REGION]]`. It has no value while the variable is missing. Error: `DEPENDENCY_FORMAT`. */
+/**
+ * Reads the variable at `PATH[@NAMESPACE[.REGION]]`. It has no value while the variable is missing. Error:
+ * `DEPENDENCY_FORMAT`.
+ */
 export function variableDependency(text: string): Dependency {
 	return { ...variableQuery("nomad.var.block", text, (variable) => variable), secret: ["Items"] };
 }
@@ -71,8 +75,8 @@ export function variableExistsDependency(text: string): Dependency {
 }
 
 /**
- * Lists the variables with a prefix. If `waits` is set, it has no value while the list is empty. Error:
- * `DEPENDENCY_FORMAT`.
+ * Lists the variables with a prefix. If `waitsUntilNonEmpty` is set, it has no value while the list is empty, so the
+ * template waits. Error: `DEPENDENCY_FORMAT`.
  */
 export function variableListDependency(text: string, waits: boolean): Dependency {
 	const { path = "", namespace, region } = matchArgument(listGrammar, text, "nomad.var.list");
@@ -88,7 +92,7 @@ export function variableListDependency(text: string, waits: boolean): Dependency
 	return { ...query(id, "vars", { prefix, namespace, region }, convert), local: true };
 }
 
-/** Lists the names and tags of all services: `[@REGION]`. Error: `DEPENDENCY_FORMAT`. */
+/** Lists the names and tags of all services. The argument has the form `[@REGION]`. Error: `DEPENDENCY_FORMAT`. */
 export function nomadServicesDependency(text: string): Dependency {
 	const { datacenter: region } = matchArgument(servicesGrammar, text, "nomad.services");
 	type Body = readonly { readonly Services: readonly Registration[] | null }[];
@@ -100,8 +104,8 @@ export function nomadServicesDependency(text: string): Dependency {
 }
 
 /**
- * Reads the instances of `[TAG.]NAME[@REGION]`. With `choose` (`COUNT|KEY`), Nomad selects a subset. Error:
- * `DEPENDENCY_FORMAT`.
+ * Reads the instances of `[TAG.]NAME[@REGION]`. If `choose` is set to `COUNT|KEY`, Nomad selects COUNT instances, and
+ * the same KEY selects the same ones. Error: `DEPENDENCY_FORMAT`.
  */
 export function nomadServiceDependency(text: string, choose: string | undefined): Dependency {
 	const { tag, name, datacenter: region } = matchArgument(serviceGrammar, text, "nomad.service");

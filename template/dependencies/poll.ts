@@ -4,6 +4,9 @@ import type { Fetched, FetchOptions } from "./dependency.ts";
 /**
  * Emulates a blocking query by polling. The first call (index 0) returns immediately. Later calls read every
  * `intervalMs`, and return when the value has changed or the wait time is over.
+ *
+ * `previous` remembers the last value between calls, so the caller must pass the same object each time. It starts as
+ * `{}`.
  */
 export async function pollingFetch(
 	clock: Clock,

@@ -1,6 +1,10 @@
 import { DiscoError } from "../../lib/errors.ts";
 
-/** Parts of the argument syntax (FUNCTIONS.md "API functions"), each with a named group. */
+/**
+ * The parts from which the arguments of template functions are built (FUNCTIONS.md "API functions"), as regular
+ * expressions with one named group each. For example, `blue.web@dc2|passing` consists of a tag, a service name, a
+ * datacenter and a filter.
+ */
 export const pieces = {
 	query: String.raw`(?:\?(?<query>[\w\-=&]+))?`,
 	datacenter: String.raw`(?:@(?<datacenter>[\w.\-]+))?`,
@@ -20,7 +24,7 @@ export function buildGrammar(...parts: readonly string[]): RegExp {
 }
 
 /**
- * Returns the named groups of `text`.
+ * Matches a function's argument against its grammar, and returns the named groups.
  *
  * Errors: `DEPENDENCY_FORMAT`, with consul-template's wording (`health.service: invalid format: "..."`), because people
  * search for it; `DEPENDENCY_UNSUPPORTED` for namespaces, partitions and peers, which Consul's community edition does
@@ -38,6 +42,10 @@ export function matchArgument(
 	return groups;
 }
 
+/**
+ * Throws for the part of an argument after `?`, because disco supports none of its parameters. Parameters that
+ * consul-template also rejects get the same error as there.
+ */
 function rejectParameters(query: string, kind: string): never {
 	const keys = query.split("&").map((part) => part.split("=", 1)[0] ?? "");
 	const unknown = keys.find((key) => !queryKeys.includes(key));

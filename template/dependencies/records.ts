@@ -94,8 +94,8 @@ export interface HealthCheckRecord {
 }
 
 /**
- * The definition of a check, to the extent that the agent returns it. Durations are in nanoseconds, and each has two
- * names, as in Consul's Go client.
+ * The fields of a check's definition that the agent returns. Durations are in nanoseconds, and each is available under
+ * two names (`Interval` and `IntervalDuration`), as in Consul's Go client.
  */
 export interface CheckDefinitionRecord {
 	readonly HTTP: string;

@@ -35,8 +35,8 @@ export function connectDependency(text: string): Dependency {
 }
 
 /**
- * Reads the instances of the service with exactly this name, which can contain any characters:
- * `passing,warning|shop.api`.
+ * Reads the instances of a service whose name is taken literally, so it can contain any characters. The text has the
+ * form `STATUSES|NAME`, such as `passing,warning|shop.api`.
  */
 export function namedServiceDependency(text: string): Dependency {
 	const bar = text.indexOf("|");
@@ -65,6 +65,8 @@ export function listedServiceDependency(
 	if (parts === null) return undefined;
 	const [, whole = "", datacenter, near, filter] = parts;
 
+	// Tries the longest name first, then moves one dot-separated part at a time from the name to the tag. For `a.b.c`, it
+	// tries the name `a.b.c`, then `b.c` with the tag `a`, then `c` with the tag `a.b`.
 	for (let start = 0; ; ) {
 		const name = whole.slice(start);
 		if (isListed(datacenter, name)) {
@@ -87,7 +89,8 @@ function queryDependency(kind: "service" | "connect", query: ServiceQuery): Depe
 		...(query.datacenter === undefined ? { service: query.name } : {}),
 		async fetch({ client }, options) {
 			const readOptions = {
-				// This is the only filter that the API can apply, because it treats maintenance as critical.
+				// The API can only filter for passing instances, and it treats maintenance as critical. All other filters are
+				// therefore applied in `toInstanceRecords`.
 				passing: query.wanted.length === 1 && query.wanted[0] === "passing",
 				...withDatacenter(options, query.datacenter),
 				...(query.tag === undefined ? {} : { tags: [query.tag] }),

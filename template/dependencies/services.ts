@@ -9,8 +9,8 @@ const grammar = buildGrammar(pieces.query, pieces.datacenter);
 export function servicesDependency(text: string): Dependency {
 	const { datacenter } = matchArgument(grammar, text, "catalog.services");
 	/**
-	 * The agent responds after every change to any service, usually with the same names, so unchanged records are kept as
-	 * the same objects.
+	 * The records from the last response. The agent responds after every change to any service, usually with the same
+	 * names and tags, so unchanged records are reused rather than built and sorted again.
 	 */
 	let previous: readonly ServiceNameRecord[] = [];
 	return {
@@ -24,8 +24,8 @@ export function servicesDependency(text: string): Dependency {
 }
 
 /**
- * Returns the sorted records for a response. It reuses the records in `before` that are still up to date, or returns
- * `before` itself if nothing has changed.
+ * Returns the sorted records for a response. It reuses the records in `previous` that are still up to date, or returns
+ * `previous` itself if nothing has changed.
  */
 export function serviceRecords(
 	services: Readonly<Record<string, readonly string[]>>,

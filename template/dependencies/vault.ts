@@ -9,6 +9,7 @@ import {
 } from "../../lib/secrets/request.ts";
 import type { Dependency } from "./dependency.ts";
 
+/** Returns a dependency on data in Vault. `secret` lists the members of the value that must never be shown. */
 function vaultDependency(request: SecretRequest, secret?: readonly string[]): Dependency {
 	return {
 		id: request.id,
@@ -36,8 +37,8 @@ export function secretWriteDependency(text: string, args: readonly string[]): De
 }
 
 /**
- * Issues a certificate, unless `file` or another file that uses the same call already holds a fresh one. Error:
- * `DEPENDENCY_FORMAT`.
+ * Issues a certificate, unless a fresh one is already stored in `file`, or in the destination of another template that
+ * makes the same call. Error: `DEPENDENCY_FORMAT`.
  */
 export function certificateDependency(text: string, args: readonly string[], file: CertificateFile): Dependency {
 	const request = buildWriteRequest("vault.pki", text.split("?")[0] ?? "", args);
@@ -53,11 +54,13 @@ function buildWriteRequest(
 	const pairs = args.flatMap((argument, position) => {
 		if (argument === "") return [];
 		const equals = argument.indexOf("=");
-		// The message omits the argument itself, because it may be a password.
+		// The message gives the argument's position (the path is argument 1) instead of its text, because the text may be a
+		// password.
 		if (equals < 0) throw new Error(`not k=v pair: argument ${position + 2} has no equals sign`);
 		return [[argument.slice(0, equals).trim(), argument.slice(equals + 1).trim()] as const];
 	});
 
+	// Writes with different data need different IDs. The ID appears in logs, so it contains a hash instead of the data.
 	const sorted = [...new Map(pairs)].sort(([a], [b]) => (a < b ? -1 : 1));
 	const hash = createHash("sha256").update(JSON.stringify(sorted)).digest("hex").slice(0, 16);
 	return { id: `${kind}(${path} -> ${hash})`, path, data: Object.fromEntries(sorted) };

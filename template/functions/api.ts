@@ -31,7 +31,7 @@ const cacheSizeMax = 20_000;
 
 /**
  * Returns a function that parses each argument only once, because a template with a thousand services passes the same
- * thousand strings in every pass.
+ * thousand strings in every pass (each execution of the template).
  */
 function withCache(make: (text: string) => Dependency): (text: string) => Dependency {
 	const cache = new BoundedMap<string, Dependency>({ entriesMax: cacheSizeMax });
@@ -44,6 +44,7 @@ function withCache(make: (text: string) => Dependency): (text: string) => Depend
 	};
 }
 
+/** Functions that return the cached dependency for the argument of a template function. */
 const byText = {
 	key: withCache(keyDependency),
 	optionalKey: withCache(optionalKeyDependency),
@@ -59,8 +60,8 @@ const byText = {
 };
 
 /**
- * The functions that read data. `file` is not one of them, because it must check its path against `sandbox_path` on
- * every call, in case a symbolic link has changed.
+ * The functions whose results depend only on their arguments and on the data that they read. `file` is not one of them,
+ * because it must check its path against `sandbox_path` on every call, in case a symbolic link has changed.
  */
 const reads: ReadonlySet<string> = new Set([
 	...["key", "keyExists", "keyOrDefault", "ls", "safeLs", "tree", "safeTree"],
@@ -87,8 +88,10 @@ function anyService(text: string, context: FunctionContext): Dependency {
 		const list = context.dataInUse(byText.services(datacenter === undefined ? "" : `@${datacenter}`));
 		return list as readonly { readonly Name: string }[] | undefined;
 	});
-	if (named !== undefined && !(isServiceText(text) && context.isWritten(text))) return named;
-	return byText.service(text);
+	if (named === undefined) return byText.service(text);
+
+	const isStandardLiteral = isServiceText(text) && context.isWritten(text);
+	return isStandardLiteral ? byText.service(text) : named;
 }
 
 /**
@@ -98,15 +101,18 @@ function anyService(text: string, context: FunctionContext): Dependency {
 const printable = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]*$/u;
 
 /**
- * Returns the functions whose values come from the agent or a file. Until the data has arrived, they return the neutral
- * values listed in FUNCTIONS.md.
+ * Returns the functions whose values come from the agent or a file. Until the data has arrived, they return
+ * placeholders such as `""` or an empty list (the "neutral values" in FUNCTIONS.md).
  */
 export function apiFunctions(context: FunctionContext): FunctionFamily {
-	/** Returns the data of a dependency, or `neutral` if it has not arrived. An empty argument requests nothing. */
+	/**
+	 * Returns the data of a dependency, or `placeholder` if it has not arrived. If the argument is empty, nothing is
+	 * read.
+	 */
 	const read = <T>(argument: string, dependency: (text: string) => Dependency, neutral: T): T =>
 		argument === "" ? neutral : ((context.data(dependency(argument)) as T | undefined) ?? neutral);
 
-	/** Like `read`, but for functions that can be called without an argument. */
+	/** Like `read`, but for functions whose argument is optional, so it also reads if the argument is empty. */
 	const readAny = <T>(parts: readonly string[], dependency: (text: string) => Dependency, neutral: T): T =>
 		(context.data(dependency(parts.join(""))) as T | undefined) ?? neutral;
 
@@ -122,7 +128,7 @@ export function apiFunctions(context: FunctionContext): FunctionFamily {
 	const isReadable = (text: string) => {
 		if (context.compat || printable.test(text)) return true;
 		context.warnOnce(
-			`service ${quoteText(text)} is left out: its name has invisible characters, and agents refuse to look up such names; register it under another name`,
+			`service ${quoteText(text)} is left out: its name has invisible characters, and agents reject lookups of such names; register it under another name`,
 		);
 		return false;
 	};

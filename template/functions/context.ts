@@ -1,7 +1,10 @@
 import type { Dependency } from "../dependencies/index.ts";
 import type { GoFunction, GoValue } from "../gotmpl/index.ts";
 
-/** The context in which a template's functions run. `data`, `scratch` and `execute` belong to the current pass. */
+/**
+ * The context in which a template's functions run. A pass is one execution of the template; `data`, `scratch` and
+ * `execute` always refer to the current one.
+ */
 export interface FunctionContext {
 	/**
 	 * Returns the data of a dependency and records it as used. If the data has not arrived, records it as missing and
@@ -23,11 +26,11 @@ export interface FunctionContext {
 	readonly nowMs: () => number;
 	/** Returns the store behind `scratch`, which is empty at the start of each pass. */
 	readonly scratch: () => Map<string, GoValue>;
-	/** Executes a named template that is defined in the text. */
+	/** Executes a named template that the template's text or a partial defines. */
 	readonly execute: (name: string, data: GoValue) => string;
 	/**
-	 * Runs a part of the template whose errors and missing data must not stop the pass. Only present if a balancer
-	 * replaces the parts that fail.
+	 * Runs a part of the template so that its errors and missing data do not stop the pass. Returns the part's output, or
+	 * the reason why it failed. Only present when rendering for a balancer, which replaces the parts that fail.
 	 */
 	readonly isolated?: ((run: () => string) => { readonly text: string } | { readonly reason: string }) | undefined;
 	/** The directory that `file` is confined to; if undefined, it can read anywhere. */

@@ -1,7 +1,7 @@
 import { goFunc } from "../gotmpl/index.ts";
 import type { FunctionContext, FunctionFamily } from "./context.ts";
 
-/** Returns `env` and the related functions. */
+/** Returns the functions that read environment variables. */
 export function environmentFunctions({ environment }: FunctionContext): FunctionFamily {
 	return {
 		env: goFunc("func(string) (string, error)", (name: string) => environment[name] ?? ""),

@@ -12,6 +12,7 @@ export function fileFunctions(context: FunctionContext): FunctionFamily {
 	const writeToFileFunction = goFunc(
 		"func(string, string, string, string, ...string) (string, error)",
 		(path: string, user: string, group: string, mode: string, ...rest: string[]) => {
+			// The flags are optional and come before the content.
 			const [flags, content] = rest.length === 1 ? ["", rest[0] ?? ""] : [rest[0] ?? "", rest[1] ?? ""];
 			if (rest.length === 0 || rest.length > 2) {
 				throw new Error(`writeToFile: wrong number of arguments, expected 5 or 6, but got ${rest.length + 4}`);
@@ -22,7 +23,8 @@ export function fileFunctions(context: FunctionContext): FunctionFamily {
 				context.warnOnce(`writeToFile would write ${path}, which this preview does not show`);
 				return "";
 			}
-			// Data that has not arrived yet is empty in this pass, and must not wipe the file.
+			// Data that has not arrived yet is empty in this pass, so the content may be incomplete and must not overwrite an
+			// existing file.
 			if (!context.compat && context.hasMissingData?.() === true && existsSync(path)) return "";
 
 			writeToFile({ path, user, group, mode, append: flags.includes("append"), content: withNewline(content, flags) });

@@ -14,7 +14,10 @@ const months = [
 ];
 const days = ["Sunday", "Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday"];
 
-/** Matches the elements of Go's reference time, longest first. */
+/**
+ * Matches the elements of a layout, longest first. A Go layout describes a format by showing how the reference time,
+ * `Mon Jan 2 15:04:05 MST 2006`, would look in it. For example, `01` stands for the month and `15` for the hour.
+ */
 const pieces =
 	/January|Jan|Monday|Mon|MST|2006|Z07:00:00|Z070000|Z07:00|Z0700|Z07|-07:00:00|-070000|-07:00|-0700|-07|[.,](?:0+|9+)(?!\d)|002|__2|_2006|_2|01|02|03|04|05|06|15|PM|pm|1|2|3|4|5/g;
 
@@ -127,9 +130,14 @@ function escapeRegex(literal: string): string {
 	return literal.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
 }
 
+/**
+ * Converts the named groups of a matched time to milliseconds since the epoch. Returns undefined if the date does not
+ * exist.
+ */
 function epochMs(groups: Readonly<Record<string, string | undefined>>): number | undefined {
 	const number = (name: string, fallback: number) => Number(groups[name] ?? fallback);
 	const shortYear = groups["shortYear"];
+	// As in Go, two-digit years range from 1969 to 2068.
 	const year =
 		shortYear === undefined ? number("year", 0) : Number(shortYear) + (Number(shortYear) >= 69 ? 1900 : 2000);
 
@@ -144,6 +152,7 @@ function epochMs(groups: Readonly<Record<string, string | undefined>>): number |
 
 	const time = new Date(0);
 	time.setUTCFullYear(year, month, number("day", 1));
+	// `Date` rolls an invalid date such as February 30 over into another month.
 	if (time.getUTCMonth() !== month) return undefined;
 	time.setUTCHours(hour, number("minute", 0), number("second", 0), number("fraction", 0) * 1000);
 	return time.getTime() - zoneMs(groups["zone"]);

@@ -58,6 +58,7 @@ export const groupingFunctions: FunctionFamily = {
 	}),
 };
 
+/** Returns the elements of the list. Throws if it does not have one of the given Go types. */
 function checkedItems(name: string, list: GoValue, types: readonly string[]): readonly GoValue[] {
 	if (list === null || list === undefined) return [];
 	const items = sliceElements(list);
@@ -75,7 +76,10 @@ function getOrCreateGroup<Key, Group>(groups: Map<Key, Group>, key: Key, make: (
 	return group;
 }
 
-/** Returns an instance's metadata value for `KEY` or `KEY|int`. Numbers are padded, so that they sort numerically. */
+/**
+ * Returns the part of a group's name that comes from one metadata key, which has the form `KEY` or `KEY|int`. Numbers
+ * are padded with zeros, so that the groups sort numerically.
+ */
 function metaPart(key: string, meta: ReadonlyMap<string, string>): string {
 	const [name = "", kind] = key.split("|");
 	const value = meta.get(name) ?? "";

@@ -3,8 +3,8 @@ import type { FunctionContext, FunctionFamily } from "./context.ts";
 import { fieldValue, stringValue } from "./values.ts";
 
 /**
- * Returns the `haproxyServers` function, which renders the server lines of a backend or route. The backend's `haproxy`
- * block keeps those lines in sync with the running state.
+ * Returns the `haproxyServers` function, which renders the `server` lines of a backend or route. For a backend, the
+ * lines come from its `haproxy` block, which keeps them in sync with the servers in the running HAProxy.
  */
 export function haproxyFunctions({ data, haproxyServers }: FunctionContext): FunctionFamily {
 	return {

@@ -117,7 +117,9 @@ function formatMembers(value: GoValue, style: JsonStyle, level: number): string[
 
 	const struct = structTypeOf(value);
 	if (struct !== undefined) {
-		return (jsonMembers.get(struct) ?? [...struct.fields.keys()]).flatMap((listed) => {
+		// In `jsonMembers`, a name that ends in "?" is left out if its value is empty.
+		const memberNames = jsonMembers.get(struct) ?? [...struct.fields.keys()];
+		return memberNames.flatMap((listed) => {
 			const name = listed.replace("?", "");
 			const omitIfEmpty = listed !== name;
 			const item = fieldValue(value, name);
@@ -137,6 +139,9 @@ function formatMembers(value: GoValue, style: JsonStyle, level: number): string[
 		.map(([key, item]) => member(key, item));
 }
 
+/**
+ * Joins the items of an array or object and encloses them in brackets. With indentation, each item gets its own line.
+ */
 function layOut(open: string, close: string, pieces: readonly string[], style: JsonStyle, level: number): string {
 	if (style.indent === undefined || pieces.length === 0) return open + pieces.join(",") + close;
 	const outer = `\n${style.indent.repeat(level)}`;
@@ -159,8 +164,10 @@ export function jsonString(text: string, html = true): string {
 		const short = jsonEscapes[character];
 		if (short !== undefined) return short;
 		if (/[<>&]/.test(character) && !html) return character;
+		// Go does not escape DEL and the C1 control characters.
 		if (character >= "\u007f" && character <= "\u009f") return character;
-		// This is a byte that is not valid UTF-8 (see gotmpl/bytes.ts).
+		// A lone surrogate stands for a byte that is not valid UTF-8 (see gotmpl/bytes.ts). Go writes the replacement
+		// character for it.
 		if (/\p{Surrogate}/u.test(character)) return "\\ufffd";
 		return `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
 	});

@@ -2,7 +2,7 @@ import { type GoValue, goFunc, isInteger, typeOf } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
 import { numberValue, sliceElements, stringValue, typeName } from "./values.ts";
 
-/** `contains` and related functions. */
+/** Functions that test whether a list contains one or more values. */
 export const listFunctions: FunctionFamily = {
 	contains: goFunc("func(any, any) (bool, error)", (wanted: GoValue, list: GoValue) => isIn(list, wanted)),
 	in: goFunc("func(any, any) (bool, error)", (list: GoValue, wanted: GoValue) => isIn(list, wanted)),
@@ -44,13 +44,13 @@ function isIn(list: GoValue, wanted: GoValue): boolean {
  * the same kind.
  */
 function sameValue(a: GoValue, b: GoValue): boolean {
-	const texts = [stringValue(a), stringValue(b)] as const;
-	if (texts[0] !== undefined && texts[1] !== undefined) return texts[0] === texts[1];
+	const [textA, textB] = [stringValue(a), stringValue(b)];
+	if (textA !== undefined && textB !== undefined) return textA === textB;
 
-	const numbers = [numberValue(a), numberValue(b)] as const;
-	if (numbers[0] !== undefined && numbers[1] !== undefined) {
+	const [numberA, numberB] = [numberValue(a), numberValue(b)];
+	if (numberA !== undefined && numberB !== undefined) {
 		// biome-ignore lint/suspicious/noDoubleEquals: 1n == 1
-		return numberClass(a) === numberClass(b) && numbers[0] == numbers[1];
+		return numberClass(a) === numberClass(b) && numberA == numberB;
 	}
 
 	return a === b || (typeof a === "boolean" && a === b) || (typeName(a) === "<nil>" && typeName(b) === "<nil>");

@@ -41,9 +41,9 @@ function arithmetic(name: string, operation: Operation) {
 	return goFunc("func(any, any) (any, error)", (b: GoValue, a: GoValue) => {
 		const kinds = [operandKind(name, a, operation), operandKind(name, b, operation)];
 		if (kinds.includes("float")) {
-			return goFloat(
-				(operation.float as NonNullable<Operation["float"]>)(Number(numberValue(a)), Number(numberValue(b))),
-			);
+			// `operandKind` has already rejected floats if the operation does not support them.
+			const floatOperation = operation.float as NonNullable<Operation["float"]>;
+			return goFloat(floatOperation(Number(numberValue(a)), Number(numberValue(b))));
 		}
 
 		const result = operation.integer(BigInt(numberValue(a) ?? 0), BigInt(numberValue(b) ?? 0));
@@ -59,6 +59,7 @@ function arithmetic(name: string, operation: Operation) {
  */
 function choice(name: string, takesFirst: (a: number | bigint, b: number | bigint) => boolean) {
 	return goFunc("func(any, any) (any, error)", (b: GoValue, a: GoValue) => {
+		// `operandKind` only checks whether an operation supports floats, so these functions are never called.
 		const either = { integer: () => 0n, float: () => 0 };
 		const kindA = operandKind(name, a, either);
 		const kindB = operandKind(name, b, either);

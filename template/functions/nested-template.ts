@@ -2,16 +2,16 @@ import { type GoValue, goFunc } from "../gotmpl/index.ts";
 import type { FunctionContext, FunctionFamily } from "./context.ts";
 
 /**
- * The first word of the line that `tryTemplate` returns for a failed partial. No balancer accepts this word in its
- * configuration.
+ * The first word of the line that `tryTemplate` returns for a failed partial. It is not a valid directive for any
+ * balancer, so the line cannot be mistaken for configuration.
  */
 export const failedPartialWord = "failed-partial";
 
 const signature = "func(string, ...any) (string, error)";
 
 /**
- * Returns `executeTemplate` and `tryTemplate`. In a running balancer, `tryTemplate` does not fail, but returns a line
- * that gives the reason.
+ * Returns `executeTemplate` and `tryTemplate`, which both execute a named template. They differ only in a running
+ * balancer: if the template fails, `tryTemplate` returns the line `failed-partial REASON` instead of throwing.
  */
 export function nestedTemplateFunctions(context: FunctionContext): FunctionFamily {
 	const execute = (caller: string, name: string, data: readonly GoValue[]) => {

@@ -37,6 +37,7 @@ function asMap(value: GoValue): ReadonlyMap<string, GoValue> {
 	return textMap(value) ?? new Map();
 }
 
+/** Builds nested maps from paths such as `a/b/c`. `name` is the template function's name, for the error message. */
 function nestByPath(name: string, pairs: readonly (readonly [string, GoValue])[]): Map<string, GoValue> {
 	const root = new Map<string, GoValue>();
 	for (const [path, value] of pairs) {
@@ -81,11 +82,9 @@ export function mergeMaps(
 		}
 
 		const kept = merged.get(key);
-		const inner = [textMap(kept), textMap(value)] as const;
-		merged.set(
-			key,
-			inner[0] !== undefined && inner[1] !== undefined ? mergeMaps(inner[0], inner[1], choose) : choose(kept, value),
-		);
+		const [existingMap, incomingMap] = [textMap(kept), textMap(value)];
+		const areBothMaps = existingMap !== undefined && incomingMap !== undefined;
+		merged.set(key, areBothMaps ? mergeMaps(existingMap, incomingMap, choose) : choose(kept, value));
 	}
 	return merged;
 }

@@ -28,6 +28,10 @@ import { jsonString } from "./json.ts";
 import { serviceTagsType } from "./record-types.ts";
 import { timeType } from "./sprig/dates.ts";
 
+/**
+ * The Go types in this file mirror those of consul-template, so that templates see the same fields and methods. This
+ * one is a time in nanoseconds.
+ */
 const nanoTimeType = namedType("dependency.nanoTime", int64Type, {
 	String: goMethod("func() string", (ns: number) => formatTime(ns / 1e6, "2006-01-02 15:04:05.999999999 -0700 MST")),
 	Time: goMethod("func() Time", (ns: number) => ({ ms: ns / 1e6 }), { Time: timeType }),
@@ -45,6 +49,7 @@ const metaType = structType("dependency.NomadVarMeta", metaFields, {
 	String: goMethod("func() string", ({ Path }: VariableMeta) => Path),
 });
 
+/** One key and value of a Nomad variable. */
 interface Item {
 	readonly Key: string;
 	readonly Value: string;
@@ -117,10 +122,13 @@ function toItems(parent: Variable): Items {
 /** Returns the functions for Nomad's variables and services. */
 export function nomadFunctions(context: FunctionContext): FunctionFamily {
 	const fn = (signature: string, call: (...raw: never[]) => unknown) => goFunc(signature, call, types);
-	const list = (waits: boolean) =>
+
+	const waitForEntries = true;
+	const acceptEmptyList = false;
+	const listFunction = (waitsUntilNonEmpty: boolean) =>
 		fn("func(...string) ([]*Meta, error)", (prefix = "", ...more: string[]) => {
 			if (more.length > 0) throw new Error("nomadVarList takes either a single prefix or none");
-			return context.data(variableListDependency(prefix, waits)) ?? [];
+			return context.data(variableListDependency(prefix, waitsUntilNonEmpty)) ?? [];
 		});
 
 	return {
@@ -132,8 +140,8 @@ export function nomadFunctions(context: FunctionContext): FunctionFamily {
 			"func(string) (bool, error)",
 			(path: string) => path !== "" && context.data(variableExistsDependency(path)) === true,
 		),
-		nomadVarList: list(false),
-		nomadVarListSafe: list(true),
+		nomadVarList: listFunction(acceptEmptyList),
+		nomadVarListSafe: listFunction(waitForEntries),
 		nomadServices: fn(
 			"func(...string) ([]*Snippet, error)",
 			(...parts: string[]) => context.data(nomadServicesDependency(parts.join(""))) ?? [],

@@ -34,13 +34,17 @@ export function plainDecimal(value: number): string {
 		: `${sign}${digits.slice(0, point)}.${digits.slice(point)}`;
 }
 
+/** Parses a decimal integer. Returns undefined if the text is not an integer or does not fit in an int64. */
 function wholeNumber(text: string): number | bigint | undefined {
 	return /^-?\d+$/.test(text) && BigInt.asIntN(64, BigInt(text)) === BigInt(text)
 		? normalizeInteger(BigInt(text))
 		: undefined;
 }
 
-/** The type of numbers in secrets. They keep their original text. */
+/**
+ * Go's `json.Number`, which is the type of the numbers in secrets. It stores a number as its original text, so no
+ * precision is lost.
+ */
 export const jsonNumberType = namedType("json.Number", stringType, {
 	String: goMethod("func() string", (text: string) => text),
 	MarshalJSON: goMethod("func() string", (text: string) => text),

@@ -7,7 +7,8 @@ const timeLimitMs = 30_000;
 const outputBytesMax = 16 * 1024 * 1024;
 
 /**
- * Returns `plugin`, which returns the output of a program. The program runs in every pass, and the pass waits for it.
+ * Returns the `plugin` function, which runs a program and returns its output. The program runs synchronously each time
+ * the template is executed.
  */
 export function pluginFunctions({ environment, sandboxPath, sandboxesEffects }: FunctionContext): FunctionFamily {
 	return {
@@ -15,7 +16,7 @@ export function pluginFunctions({ environment, sandboxPath, sandboxesEffects }: 
 			if (program === "") return "";
 			if (sandboxPath !== undefined && sandboxesEffects) {
 				throw new Error(
-					"plugin is not allowed with sandbox_path, because programs could read other files; remove one of them",
+					"plugin is not allowed with sandbox_path, because programs could read other files; remove the plugin call or sandbox_path",
 				);
 			}
 

@@ -66,7 +66,7 @@ export const catalogNodeType = structType("dependency.CatalogNode", {
 	Services: sliceOf(pointerTo(nodeServiceType)),
 });
 
-/** Formats nanoseconds as `10s`. */
+/** Formats a duration in nanoseconds as Go does, such as `10s`. */
 const durationText = (nanoseconds: number) => formatDuration(Number(nanoseconds ?? 0) / 1e6);
 const durationStringMethod = goMethod("func() string", durationText);
 const durationType = namedType("time.Duration", int64Type, { String: durationStringMethod });
@@ -118,7 +118,8 @@ const healthCheckType = structType("api.HealthCheck", {
 });
 
 /**
- * The JSON members of structs whose JSON differs from their fields. Members with `?` are left out if they are empty.
+ * The members that `toJSON` writes, in order, for structs whose JSON is not simply their list of fields. A name that
+ * ends in `?` is left out if its value is empty.
  */
 export const jsonMembers: ReadonlyMap<GoType, readonly string[]> = new Map([
 	[

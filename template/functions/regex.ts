@@ -55,8 +55,8 @@ interface RegexMatch {
 }
 
 /**
- * Returns all matches as Go's `FindAll` does: an empty match directly after another one is left out. A `limit` below 0
- * means no limit.
+ * Returns all matches as Go's `FindAll` does: an empty match directly after another match is left out. A negative
+ * `limit` means no limit.
  */
 export function regexMatches(expression: string, text: string, limit = -1): readonly RegexMatch[] {
 	const matcher = compileRegex(expression).matcher(text);
@@ -91,12 +91,14 @@ export async function countMatches(
 	const regex = compileRegex(`(?m)${expression}`);
 	let count = 0;
 
+	// If no match can span lines, the text is searched in chunks, so that a large file does not block the event loop.
 	for (const part of mayCrossLines.test(expression) ? [text] : lineParts(text)) {
 		const matcher = regex.matcher(part);
 		let previousEnd = -1;
 		for (let found = 1; count < limit && matcher.find(); found++) {
-			// As in Go's `FindAll`, an empty match directly after another one does not count.
-			if (matcher.start() !== matcher.end() || matcher.start() !== previousEnd) count++;
+			// As in Go's `FindAll`, an empty match directly after another match does not count.
+			const isEmptyAfterMatch = matcher.start() === matcher.end() && matcher.start() === previousEnd;
+			if (!isEmptyAfterMatch) count++;
 			previousEnd = matcher.end();
 			if (found % matchesPerSlice === 0) await yieldToOthers();
 		}
@@ -108,14 +110,17 @@ export async function countMatches(
 }
 
 /**
- * Matches expressions that might match a newline or depend on the start or end of the text: escapes (except for single
- * characters and simple classes), `[^`, `[:`, and flags other than `i`. For such an expression, the text is not split
- * into parts.
+ * Detects expressions that might match a newline or depend on the start or end of the text, and so cannot be applied to
+ * the text in chunks. It looks for escapes (except for escaped punctuation, `\d`, `\w` and `\b`), `[^`, `[:`, flags
+ * other than `i`, and control characters.
  */
 const mayCrossLines = /\\[^.*+?()|{}[\]^$\-/dwb]|\[\^|\[:|\(\?(?!:|P?<|i\))|[^ -\uffff]/;
 const partLength = 65_536;
 
-/** Splits a text into parts that consist of whole lines. The newline between two parts is dropped. */
+/**
+ * Splits a text into chunks of about `chunkLength` characters that consist of complete lines. The newline between two
+ * chunks is dropped.
+ */
 function* lineParts(text: string): Generator<string> {
 	for (let at = 0; at <= text.length; ) {
 		const lineEnd = text.indexOf("\n", at + partLength);
@@ -125,7 +130,10 @@ function* lineParts(text: string): Generator<string> {
 	}
 }
 
-/** Replaces matches like Go's `ReplaceAllString`: `$1`, `${1}`, `${name}`, `$$`; `$1x` is the group named `1x`. */
+/**
+ * Replaces matches like Go's `ReplaceAllString`. The replacement can refer to groups as `$1`, `${1}` or `${name}`, and
+ * `$$` is a literal dollar sign. As in Go, `$1x` refers to the group named `1x`.
+ */
 export function regexReplace(expression: string, text: string, replacement: string): string {
 	const names = compileRegex(expression).namedGroups() as Readonly<Record<string, number>>;
 	return replaceMatches(expression, text, (match) => expand(replacement, match, names));

@@ -60,8 +60,8 @@ const familyFactories: readonly ((context: FunctionContext) => FunctionFamily)[]
 ];
 
 /**
- * The functions for Vault, Nomad and service certificates. Their code is only loaded if a template mentions one of
- * them.
+ * The names of the functions for Vault, Nomad and service certificates. Their code is only loaded if a template
+ * mentions one of them.
  */
 const secretNames = [
 	...["secret", "secretExists", "secrets", "pkiCert", "caLeaf", "caRoots"],
@@ -82,13 +82,12 @@ async function loadSprig() {
 	return { functions, loadBcrypt };
 }
 
-/**
- * The packages that some functions need, each with a pattern that matches the templates that may use those functions.
- */
+/** The modules that are loaded on demand. Each is loaded if its `usedBy` pattern matches the text of a template. */
 const packages: readonly { readonly usedBy: RegExp; readonly load: () => Promise<unknown> }[] = [
 	{ usedBy: /regex/i, load: loadRegex },
 	{ usedBy: new RegExp(`\\b(?:${secretNames.join("|")})\\b`), load: loadSecretFunctions },
-	// The Vault client is loaded now, because V8 rejects the cached code of modules that are loaded after the templates.
+	// The Vault client must also be loaded up front, because V8 rejects the code cache of modules that are loaded after
+	// the templates.
 	{
 		usedBy: /\b(?:secrets?|secretExists|pkiCert)\b/,
 		load: () => import("../../lib/secrets/index.ts"),
@@ -120,9 +119,10 @@ export function isPure(name: string): boolean {
 	impure ??= new Set([
 		...impureNames,
 		...secretNames,
-		// Only the names are used; none of these functions is called.
+		// The families are only created to list their names, so the context can be empty.
 		...impureFamilies.flatMap((make) => Object.keys(make({} as FunctionContext))),
 	]);
+	// The `sprig_gen...` functions generate random keys and certificates.
 	return !impure.has(name) && !name.startsWith("sprig_gen");
 }
 

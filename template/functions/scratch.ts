@@ -3,8 +3,8 @@ import type { FunctionContext, FunctionFamily } from "./context.ts";
 import { compareKeys } from "./values.ts";
 
 /**
- * The store for one pass. Templates access it through the methods of `scratchType`, whose raw value is the store
- * itself.
+ * The key-value store behind `scratch`, which lasts for one execution of a template. Templates call the methods of
+ * `scratchType`, which receive the store as their first argument.
  */
 type Store = Map<string, GoValue>;
 
@@ -40,8 +40,8 @@ export function scratchFunctions(context: FunctionContext): FunctionFamily {
 }
 
 /**
- * Sets a key in the map that is stored under `key`, and creates the map if it is missing. Throws if the stored value is
- * not a map.
+ * Sets `mapKey` in the map that is stored under `key`, and creates the map if it is missing. Throws if the stored value
+ * is not a map.
  */
 export function mapSet(store: Store, key: string, mapKey: string, value: GoValue): string {
 	const map = innerMap(store, key);

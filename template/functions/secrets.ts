@@ -85,22 +85,33 @@ const leafType = structType("api.LeafCert", {
 	...indexes,
 });
 
+/** The second argument of `secretDependency`, which says whether the secret may be missing. */
+const optional = true;
+const required = false;
+
 /** Returns the functions for Vault, Nomad and service certificates. */
 export function secretFunctions(context: FunctionContext): FunctionFamily {
-	/** A write must wait for the reads before it, because it would otherwise send their empty placeholder values. */
+	/**
+	 * Returns whether a write to Vault must be postponed. While earlier reads are pending, its arguments may contain
+	 * their empty placeholder values.
+	 */
 	const mustWaitForReads = () => !context.compat && context.hasMissingData?.() === true;
 
 	return {
 		...nomadFunctions(context),
 		secret: goFunc("func(...string) (any, error)", (path?: string, ...args: string[]) => {
-			if (path === undefined || (args.length > 0 && mustWaitForReads())) return null;
-			const dependency = args.length === 0 ? secretDependency(path, false) : secretWriteDependency(path, args);
+			if (path === undefined) return null;
+			// With NAME=VALUE arguments after the path, this is a write.
+			const isWrite = args.length > 0;
+			if (isWrite && mustWaitForReads()) return null;
+
+			const dependency = isWrite ? secretWriteDependency(path, args) : secretDependency(path, required);
 			const secret = context.data(dependency) as Secret | null | undefined;
 			if (secret === undefined) return null;
 			return goPointer(secretType, secret && { ...secret, Data: secretData(secret, dependency.id, context) });
 		}),
 		secretExists: goFunc("func(string) (bool, error)", (path: string) =>
-			Boolean(path !== "" && context.data(secretDependency(path, true))),
+			Boolean(path !== "" && context.data(secretDependency(path, optional))),
 		),
 		secrets: goFunc("func(string) ([]string, error)", (path: string) => {
 			const names = path === "" ? undefined : (context.data(secretListDependency(path)) as string[] | undefined);
@@ -125,8 +136,9 @@ export function secretFunctions(context: FunctionContext): FunctionFamily {
 }
 
 /**
- * Returns the destination, and which parts a stored certificate must contain. Parts that the template passes to
- * `writeToFile` are stored in other files.
+ * Describes the template's destination, from which an earlier certificate can be reused. The file must also contain the
+ * key or the CA if the template mentions them. That is not required if the template uses `writeToFile`, because they
+ * may then be stored in other files.
  */
 function certificateFile({ template }: FunctionContext) {
 	const { text = "", destination = "" } = template ?? {};
@@ -135,8 +147,8 @@ function certificateFile({ template }: FunctionContext) {
 }
 
 /**
- * Returns the `Data` of a secret. For a versioned secret, the map logs a warning if a template forgets the second
- * `data` in `.Data.data`.
+ * Returns the `Data` of a secret. A versioned secret has its values in `.Data.data`, so the returned map logs a warning
+ * if a template looks for one of them directly in `.Data`.
  */
 function secretData(secret: Secret, id: string, context: FunctionContext): GoValue {
 	const data = templateValue(secret.Data);

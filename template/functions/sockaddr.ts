@@ -49,6 +49,10 @@ export const sockaddrFunctions: FunctionFamily = {
 	}),
 };
 
+/**
+ * The functions of go-sockaddr. Each takes `words` string arguments. A source starts from the machine's interfaces;
+ * every other function takes a list of addresses as an additional, last argument.
+ */
 const functions: ReadonlyMap<string, GoFunction> = new Map(
 	Object.entries(addressFunctions).map(([name, { words, isSource, run }]) => {
 		const argumentCount = isSource === true ? words : words + 1;

@@ -31,7 +31,8 @@ function print(text: string): string {
 }
 
 /**
- * Formats like Go's `printf`. go-spew's `%v` and `%+v` only differ from it for pointers, whose addresses they print.
+ * Formats like Go's `printf`. go-spew's version differs from it only in printing the addresses of pointers for `%v` and
+ * `%+v`, so it needs no separate implementation.
  */
 function sprintf(format: string, values: readonly GoValue[]): string {
 	const printf = builtins.get("printf")?.raw as (format: string, ...values: GoValue[]) => string;

@@ -74,7 +74,8 @@ export function splitText(text: string, separator: string): string[] {
 }
 
 /**
- * Maps each character to exactly one character, as Go does, so that the text never grows. For example, `ß` stays `ß`.
+ * Applies `map` to each character. As in Go, a character can only become exactly one character; otherwise it is left
+ * unchanged. For example, `ß` is not uppercased to `SS`.
  */
 export function mapRunes(text: string, map: (rune: string) => string): string {
 	let mapped = "";

@@ -30,16 +30,22 @@ function formatTable(members: Members, path: readonly string[], level: number): 
 		const name = [...path, keyText(key)];
 		// An empty line precedes tables at the top level and each table in a list.
 		if (isTable(value)) {
-			text += `${level === 0 ? "\n" : ""}${indent}[${name.join(".")}]\n${formatTable(tableMembers(value) ?? [], name, level + 1)}`;
+			const emptyLine = level === 0 ? "\n" : "";
+			const body = formatTable(tableMembers(value) ?? [], name, level + 1);
+			text += `${emptyLine}${indent}[${name.join(".")}]\n${body}`;
 		}
-		for (const item of isTableList(value) ? (sliceElements(value) ?? []) : []) {
-			text += `\n${indent}[[${name.join(".")}]]\n${formatTable(tableMembers(item) ?? [], name, level + 1)}`;
+
+		const listedTables = isTableList(value) ? (sliceElements(value) ?? []) : [];
+		for (const item of listedTables) {
+			const body = formatTable(tableMembers(item) ?? [], name, level + 1);
+			text += `\n${indent}[[${name.join(".")}]]\n${body}`;
 		}
 	}
 
 	return text;
 }
 
+/** Returns the non-nil members of a struct or map, which TOML writes as a table; undefined for any other value. */
 function tableMembers(value: GoValue): Members | undefined {
 	const struct = structTypeOf(value);
 	if (struct !== undefined) return withoutNil([...struct.fields.keys()].map((name) => [name, fieldValue(value, name)]));

@@ -55,8 +55,8 @@ function compareEntries(a: Entry, b: Entry): number {
 
 /** Compares keys in Go's order: numbers by value, strings by bytes. */
 export function compareKeys(a: GoValue, b: GoValue): number {
-	const numbers = [numberValue(a), numberValue(b)] as const;
-	if (numbers[0] !== undefined && numbers[1] !== undefined) return Number(numbers[0]) - Number(numbers[1]);
+	const [numberA, numberB] = [numberValue(a), numberValue(b)];
+	if (numberA !== undefined && numberB !== undefined) return Number(numberA) - Number(numberB);
 	return compareUtf8(String(a), String(b));
 }
 

@@ -92,6 +92,7 @@ function numericSortKey(value: GoValue): number {
 
 function toYamlScalar(value: GoValue): YamlOutput {
 	const text = stringValue(value) ?? durationText(value);
+	// A string that is not valid UTF-8 is written as binary data.
 	if (text !== undefined) return wellFormed(text) === text ? text : bytesOfText(text);
 
 	const number = numberValue(value);
@@ -111,5 +112,6 @@ function durationText(value: GoValue): string | undefined {
 function formatYamlFloat(value: number): string {
 	if (Number.isNaN(value)) return ".nan";
 	if (!Number.isFinite(value)) return value > 0 ? ".inf" : "-.inf";
-	return floatText(value, 6);
+	const exponentNotationFrom = 6;
+	return floatText(value, exponentNotationFrom);
 }

@@ -52,7 +52,10 @@ function rawMap(value: GoValue): RawMap {
 	return value instanceof Map ? value : {};
 }
 
-/** Returns the element under `key`, which must have the map's key type. Returns undefined if the key is missing. */
+/**
+ * Returns the element under `key`, which must have the map's key type. Returns undefined if the key is missing. The
+ * element is wrapped in an object, because it can itself be undefined.
+ */
 export function mapElement(value: GoValue, key: GoValue): { readonly found: GoValue } | undefined {
 	const raw = rawMap(value);
 	const rawKey = key instanceof Typed && keyType(value).kind !== "interface" ? key.raw : key;
@@ -66,6 +69,8 @@ export function mapElement(value: GoValue, key: GoValue): { readonly found: GoVa
 
 	if (raw.has(rawKey)) return { found: goValue(elementType(value), raw.get(rawKey)) };
 	if (!(rawKey instanceof Typed)) return undefined;
+
+	// `Map` compares `Typed` keys by identity, so an equal key has to be searched for.
 	for (const [candidate, element] of raw) {
 		if (candidate instanceof Typed && candidate.type === rawKey.type && candidate.raw === rawKey.raw) {
 			return { found: goValue(elementType(value), element) };

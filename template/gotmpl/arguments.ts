@@ -15,8 +15,12 @@ import {
 } from "./types.ts";
 import { type GoValue, goFloat, goValue, rawOf, Typed, typeOf } from "./values.ts";
 
-/** Returns the value as an argument for a parameter of `type`; fails if it cannot be assigned. */
+/**
+ * Returns the value as an argument for a parameter of `type`; fails if it cannot be assigned. As in Go, a pointer is
+ * dereferenced or created if that makes the types match.
+ */
 export function checkArgument(state: State, value: GoValue, type: GoType): GoValue {
+	// A parameter of type `reflect.Value` accepts every value unchanged.
 	if (type === valueType) return value;
 	if (value === undefined) {
 		if (!canBeNil(type)) fail(state, `invalid value; expected ${type.text}`);
@@ -65,6 +69,10 @@ export function literalArgument(
 	return fail(state, `can't handle ${describe(node)} for arg of type ${type.text}`);
 }
 
+/**
+ * Returns a number literal as a value of `type`. `form` is the literal's value in that type, or undefined if it cannot
+ * be represented.
+ */
 function numberArgument(
 	state: State,
 	node: Operand,

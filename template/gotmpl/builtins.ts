@@ -15,8 +15,8 @@ const comparisonSignature = "func(reflect.Value, reflect.Value) bool";
 /**
  * Go's built-in functions by name.
  *
- * `and` and `or` are listed only for their signatures. The executor evaluates them itself, because they short-circuit.
- * The executor also passes `call` the source text of its first argument, for use in error messages.
+ * `and`, `or` and `call` are listed only for their signatures, and the executor evaluates them itself. `and` and `or`
+ * must short-circuit, and `call` needs the source text of its first argument for its error messages.
  */
 export const builtins: ReadonlyMap<string, GoFunction> = new Map<string, GoFunction>([
 	["and", goFunc("func(reflect.Value, ...reflect.Value) reflect.Value", (first: GoValue) => first)],
@@ -70,7 +70,8 @@ export function callFunction(name: string, callee: GoValue, values: readonly GoV
 
 	const { type } = callee;
 	const parameterCount = type.parameters.length;
-	if (type.variadic ? values.length < parameterCount - 1 : values.length !== parameterCount) {
+	const hasWrongCount = type.variadic ? values.length < parameterCount - 1 : values.length !== parameterCount;
+	if (hasWrongCount) {
 		const expectedCount = type.variadic ? `at least ${parameterCount - 1}` : parameterCount;
 		throw new Error(`wrong number of args for ${name}: got ${values.length} want ${expectedCount}`);
 	}

@@ -6,12 +6,13 @@
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
-/** Below these lengths, our own loops are faster than calling the platform's encoder and decoder. */
+/** For input shorter than this, our own loops are faster than calling the platform's encoder and decoder. */
 const encodedLengthMin = 64;
 const decodedLengthMin = 256;
 
 /** Returns the length of a string in UTF-8 bytes. */
 export function byteLength(text: string): number {
+	// Starts with one byte per UTF-16 code unit, and adds the extra bytes of each non-ASCII character.
 	let bytes = text.length;
 	for (let i = 0; i < text.length; i++) {
 		const unit = text.charCodeAt(i);
@@ -48,6 +49,7 @@ export function bytesOfText(text: string): Uint8Array {
 	return bytes;
 }
 
+/** Writes a code point (a "rune" in Go) above U+007F as UTF-8, and returns the position after it. */
 function putRune(bytes: Uint8Array, start: number, code: number): number {
 	let at = start;
 	if (code < 0x800) bytes[at++] = 0xc0 | (code >> 6);
@@ -66,7 +68,8 @@ function putRune(bytes: Uint8Array, start: number, code: number): number {
 
 /** Decodes UTF-8. Each byte that is not valid UTF-8 becomes an escaped byte. */
 export function textOfBytes(bytes: Uint8Array): string {
-	// An exception from the decoder costs as much as decoding a thousand bytes with our own loop.
+	// Short input skips the platform's decoder, which throws for invalid UTF-8. That exception costs as much as decoding
+	// a thousand bytes with our own loop.
 	if (bytes.length < decodedLengthMin) return decodeWithEscapes(bytes);
 	try {
 		return decoder.decode(bytes);
@@ -86,6 +89,7 @@ function decodeWithEscapes(bytes: Uint8Array): string {
 
 	for (let at = 0; at < bytes.length; ) {
 		const code = runeAt(bytes, at);
+		// A code point above U+FFFF becomes a surrogate pair.
 		if (code > 0xffff) put(0xd7c0 + (code >> 10));
 		put(code > 0xffff ? 0xdc00 + (code & 0x3ff) : code);
 		at += encodedSize(code);
@@ -101,12 +105,16 @@ function encodedSize(code: number): number {
 	return code <= 0xffff ? 3 : 4;
 }
 
-/** Returns the code point (or escaped byte) of the rune that starts at `at` (Unicode 15, table 3-7). */
+/**
+ * Decodes the character that starts at `at`, and returns its code point. If the bytes there are not valid UTF-8
+ * (Unicode 15, table 3-7), returns the first one as an escaped byte.
+ */
 function runeAt(bytes: Uint8Array, at: number): number {
 	const first = bytes[at] ?? 0;
 	if (first < 0x80) return first;
 
 	const size = sequenceSize(first);
+	// The longer the sequence, the fewer bits of the code point are in its first byte.
 	let code = size === 2 ? first & 0x1f : size === 3 ? first & 0x0f : first & 0x07;
 	for (let i = 1; i < size; i++) {
 		const next = bytes[at + i] ?? 0;
@@ -114,9 +122,11 @@ function runeAt(bytes: Uint8Array, at: number): number {
 		code = (code << 6) | (next & 0x3f);
 	}
 
-	const smallest = size === 3 ? 0x800 : size === 4 ? 0x10000 : 0x80;
-	const valid = size > 0 && code >= smallest && code <= 0x10ffff && !(code >= 0xd800 && code <= 0xdfff);
-	return valid ? code : 0xdc00 + first;
+	// A sequence is invalid if a shorter one could encode the same code point.
+	const codeMin = size === 3 ? 0x800 : size === 4 ? 0x10000 : 0x80;
+	const isSurrogate = code >= 0xd800 && code <= 0xdfff;
+	const isValid = size > 0 && code >= codeMin && code <= 0x10ffff && !isSurrogate;
+	return isValid ? code : 0xdc00 + first;
 }
 
 /** Returns the length of the multi-byte UTF-8 sequence that starts with this byte; 0 if no valid sequence does. */
@@ -191,6 +201,7 @@ export function compareTexts(left: string, right: string): number {
 		const a = left.charCodeAt(i);
 		const b = right.charCodeAt(i);
 		if (a === b) continue;
+		// UTF-16 order equals byte order only below the surrogates.
 		if (a < 0xd800 && b < 0xd800) return a - b;
 		return compareBytes(bytesOfText(left), bytesOfText(right));
 	}

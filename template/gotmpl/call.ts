@@ -12,8 +12,8 @@ export function parameterType(type: FuncType, index: number): GoType {
 }
 
 /**
- * Fails if the number of arguments is wrong. `count` includes the piped value, if any; `written` counts only the
- * arguments in the template's source.
+ * Fails if the number of arguments is wrong. `count` includes the piped value, if any; `explicitCount` counts only the
+ * arguments in the template's source. Go reports that number for variadic functions.
  */
 export function checkCount(state: State, name: string, type: FuncType, count: number, written: number): void {
 	const wanted = type.parameters.length;
@@ -51,6 +51,7 @@ export function callRaw(
 	receiver: readonly unknown[],
 	values: readonly GoValue[],
 ): GoValue {
+	// An `any` parameter receives the value together with its type; all others receive the raw JavaScript value.
 	const raw = values.map((value, i) => (parameterType(type, i).kind === "interface" ? value : rawOf(value)));
 	return goValue(type.result, (call as (...args: readonly unknown[]) => unknown)(...receiver, ...raw));
 }

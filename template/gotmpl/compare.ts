@@ -15,10 +15,11 @@ function basicKind(value: GoValue): ComparisonKind | undefined {
 	if (kind === "float64") return "float";
 	if (kind === "complex128") return "complex";
 	if (kind === "invalid") return undefined;
-	return isSigned(kind) ? "int" : isUnsigned(kind) ? "uint" : undefined;
+	if (isSigned(kind)) return "int";
+	return isUnsigned(kind) ? "uint" : undefined;
 }
 
-/** Signed and unsigned integers can be compared with each other. */
+/** Returns whether both kinds are integers. Signed and unsigned ones can be compared with each other. */
 function areIntegers(left: ComparisonKind | undefined, right: ComparisonKind | undefined): boolean {
 	return (left === "int" || left === "uint") && (right === "int" || right === "uint");
 }
@@ -45,9 +46,9 @@ function equals(left: GoValue, right: GoValue): boolean {
 	if (leftKind === undefined) return equalsOther(left, right);
 	if (leftKind !== "complex") return rawOf(left) === rawOf(right);
 
-	const [a, b] = rawOf(left) as readonly [number, number];
-	const [c, d] = rawOf(right) as readonly [number, number];
-	return a === c && b === d;
+	const [leftReal, leftImaginary] = rawOf(left) as readonly [number, number];
+	const [rightReal, rightImaginary] = rawOf(right) as readonly [number, number];
+	return leftReal === rightReal && leftImaginary === rightImaginary;
 }
 
 /** Compares slices, maps, structs, pointers and nil. */
@@ -106,7 +107,10 @@ function orderedKind(value: GoValue): ComparisonKind {
 	return kind;
 }
 
-/** Uses `<=` and `>=` because, unlike `===`, they can compare a number with a bigint. */
+/**
+ * Returns whether two integers are equal. It uses `<=` and `>=` because, unlike `===`, they can compare a number with a
+ * bigint.
+ */
 function sameNumber(left: unknown, right: unknown): boolean {
 	const a = left as number | bigint;
 	const b = right as number | bigint;

@@ -19,7 +19,9 @@ import {
 
 type GoSpec = { readonly $go: string; readonly v: unknown };
 
-/** Returns the value that the `data` of a case describes. */
+/**
+ * Converts the `data` of a conformance case (a test case that is shared with Go's implementation) to a template value.
+ */
 export function engineData(json: unknown): GoValue {
 	if (Array.isArray(json)) return json.map(engineData);
 	if (typeof json !== "object" || json === null) return json as GoValue;

@@ -39,6 +39,7 @@ export const engineFunctions: TemplateFunctions = new Map([
 	["t_iter2", goFunc("func(int) any", (n: number) => goPairIterator(stringType, intType, () => letters(n)))],
 ]);
 
+/** Builds a map from alternating keys and values. */
 function dictionary(pairs: readonly GoValue[]): Map<string, GoValue> {
 	const entries = new Map<string, GoValue>();
 	for (let i = 0; i + 1 < pairs.length; i += 2) entries.set(plainText(pairs[i]), pairs[i + 1]);
@@ -49,6 +50,7 @@ function numbersBelow(n: number): number[] {
 	return Array.from({ length: n }, (_, i) => i);
 }
 
+/** Returns the first `n` pairs of `["a", 0]`, `["b", 1]` and so on. */
 function letters(n: number): [string, number][] {
 	return numbersBelow(n).map((i) => [String.fromCharCode(97 + i), i]);
 }

@@ -14,9 +14,9 @@ export type TemplateErrorDetails = {
 	readonly reason: string;
 	/** Zero-based byte offset in the line (execution errors only). */
 	readonly column?: number;
-	/** The defined template that was being executed (execution errors only). */
+	/** Name of the template that was being executed, which may be a `define` within the text (execution errors only). */
 	readonly executing?: string;
-	/** Source of the node that failed (execution errors only). */
+	/** Source text of the node that failed (execution errors only). */
 	readonly at?: string;
 	/** The error that a template function threw. */
 	readonly cause?: unknown;
@@ -37,9 +37,9 @@ export class TemplateError extends DiscoError {
 	readonly reason: string;
 	/** Zero-based byte offset in the line; undefined for parse errors. */
 	readonly column: number | undefined;
-	/** Name of the defined template that was being executed. */
+	/** Name of the template that was being executed, which may be a `define` within the text. */
 	readonly executing: string | undefined;
-	/** Source of the node that failed. */
+	/** Source text of the node that failed. */
 	readonly at: string | undefined;
 
 	constructor(details: TemplateErrorDetails, message: string) {
@@ -60,7 +60,10 @@ export function parseError(name: string, line: number, reason: string): Template
 	return new TemplateError({ kind: "parse", name, line, reason }, `template: ${name}:${line}: ${reason}`);
 }
 
-/** The `cause` of the execution error for a struct field that does not exist. */
+/**
+ * The `cause` of the execution error for a struct field that does not exist. `known` lists the fields that the struct
+ * does have.
+ */
 export class UnknownField extends Error {
 	readonly field: string;
 	readonly known: readonly string[];

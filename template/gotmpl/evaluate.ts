@@ -1,4 +1,11 @@
-/** Evaluates pipelines, commands and operands: the part of execution that computes values. */
+/**
+ * Evaluates pipelines, commands and operands: the part of execution that computes values. It follows Go's
+ * text/template/exec.go closely, so that errors have the same text and position.
+ *
+ * In `{{ .Name | printf "%s!" }}`, the pipeline has two commands, and the second command has two words (operands). The
+ * result of one command is passed to the next as `piped`, and becomes its last argument. `dot` is the current value of
+ * `.`.
+ */
 
 import { elementType, indirect, isNilValue, mapElement } from "./access.ts";
 import { checkArgument, literalArgument, literalValue, nilArgument } from "./arguments.ts";
@@ -31,8 +38,8 @@ type Piped = GoValue | typeof notPiped;
 const noWords: readonly Operand[] = [];
 
 /**
- * Returns the value of a pipeline and assigns it to the pipeline's variables. Nil becomes "no value", because Go
- * unwraps interfaces here.
+ * Returns the value of a pipeline and assigns it to the pipeline's variables. A result of nil (`null`) becomes "no
+ * value" (`undefined`), because Go unwraps interfaces here, and a nil interface contains nothing.
  */
 export function evaluatePipe(state: State, dot: GoValue, pipe: Pipe): GoValue {
 	state.node = pipe;
@@ -87,6 +94,7 @@ function evaluateCommand(state: State, dot: GoValue, command: Command, piped: Pi
 	}
 }
 
+/** Fails if an operand that is not a function is given arguments or a piped value. */
 function rejectArguments(state: State, words: readonly Operand[], piped: Piped): void {
 	if (words.length > 1 || piped !== notPiped) {
 		fail(state, `can't give argument to non-function ${describe(words[0] as Operand)}`);
@@ -141,8 +149,8 @@ function evaluatePath(
 }
 
 /**
- * Returns the interface type that a map, field or method declares for its value; undefined if it declares another kind
- * of type.
+ * Returns the type that a field, map element or method result is declared with, if that is an interface type; otherwise
+ * undefined. Go's errors name this type rather than the value's dynamic type.
  */
 function declaredType(container: GoValue, name: string): GoType | undefined {
 	const type = typeOf(container);
@@ -157,7 +165,10 @@ function interfaceType(type: GoType | undefined): GoType | undefined {
 	return type?.kind === "interface" ? type : undefined;
 }
 
-/** Evaluates a method, a field or a map key. `receiver` is `value` with its pointers dereferenced. */
+/**
+ * Evaluates a method, a field or a map key. `receiver` is `value` with its pointers dereferenced, and `staticType` is
+ * only used in error messages.
+ */
 function evaluateField(
 	state: State,
 	dot: GoValue,
@@ -197,8 +208,8 @@ function evaluateField(
 			return evaluateKey(state, receiver, name);
 		}
 	} else if (type?.kind === "pointer") {
-		// Only a nil pointer is still a pointer at this point. If its type has no such field, that error is reported
-		// instead.
+		// `receiver` has been dereferenced, so it can only be a pointer if it is nil. As in Go, if the struct does not have
+		// the field anyway, the error below is reported instead of the nil pointer.
 		const mayHaveField = type.elem.kind !== "struct" || type.elem.fields.has(name) || method !== undefined;
 		if (mayHaveField) fail(state, `nil pointer evaluating ${typeName}.${name}`);
 	}
@@ -234,7 +245,8 @@ function evaluateFunction(
 	const { type } = target;
 	if (isBuiltin && (name === "and" || name === "or")) {
 		checkArgumentCount(state, name, type, words, piped);
-		return evaluateLogic(state, dot, name === "or", words, piped);
+		const decidingTruth = name === "or";
+		return evaluateLogic(state, dot, decidingTruth, words, piped);
 	}
 
 	const values = evaluateArguments(state, dot, name, type, words, piped);
@@ -253,8 +265,8 @@ function describeValue(value: GoValue): string {
 }
 
 /**
- * Evaluates `and` and `or` with short-circuiting: returns the first argument that decides the result, or else the last
- * argument.
+ * Evaluates `and` and `or` with short-circuiting. Returns the first argument whose truth value is `decidingTruth` (true
+ * for `or`, false for `and`), or the last argument if there is none.
  */
 function evaluateLogic(
 	state: State,

@@ -1,6 +1,9 @@
 /**
  * Executes statements: the part of execution that writes output. It keeps its own stack instead of using JavaScript's,
  * so that an execution can pause between two statements, and templates can be nested as deeply as in Go.
+ *
+ * The output of `range` loops is cached between executions (see memo.ts), either for a whole loop or for each
+ * iteration. To "record" one means to note where its output starts, and to store that output when it ends.
  */
 import { indirect, itemsOf } from "./access.ts";
 import { evaluatePipe } from "./evaluate.ts";
@@ -31,10 +34,10 @@ type Frame = {
 	/** Index of the next statement. */
 	next: number;
 	dot: GoValue;
-	/** Like `Binding.seenAs`, but for dot. */
+	/** The interface type that `dot` was declared with, if any. It only affects error messages. */
 	seenAs: GoType | undefined;
-	/** Number of variables that exist outside the list. */
-	readonly variables: number;
+	/** Number of variables that were declared before the list. All later ones go out of scope when the list ends. */
+	readonly outerBindingCount: number;
 	/** Set if the list is the body of a loop. */
 	readonly loop?: Loop | undefined;
 	/** Set if the output of the whole loop is cached when the loop ends. */
@@ -50,13 +53,18 @@ type Frame = {
 	readonly caller?: { readonly executing: string; readonly bindings: Binding[] };
 };
 
+/** The recording of a whole loop. `end` stores the loop's output in the cache. */
 type Recording = { readonly end: () => void };
+
+/** The argument of `IterationCache.end`. */
+const cacheOutput = true;
+const discardOutput = false;
 
 /** The state for caching the iterations of one loop individually. */
 type IterationCache = {
 	readonly node: Branch;
 	readonly captured: Captured;
-	/** Ends the recording of the current iteration; `keep` says whether to cache it. */
+	/** Ends the recording of the current iteration; undefined if none is being recorded. */
 	end: ((keep: boolean) => void) | undefined;
 };
 
@@ -65,13 +73,17 @@ export type Frames = Frame[];
 
 /** Creates the stack for executing `list`. Pass it to `advance`. */
 export function createFrames(dot: GoValue, list: List): Frames {
-	return [{ list, next: 0, dot, seenAs: undefined, variables: 1 }];
+	// The only variable at the start is `$`.
+	return [{ list, next: 0, dot, seenAs: undefined, outerBindingCount: 1 }];
 }
 
 /** Number of statements between two calls of `pause`. */
 const stepsPerSlice = 256;
 
-/** Executes until the end (returns true), or until `pause` returns true (returns false). */
+/**
+ * Executes statements until the template has finished, and then returns true. If `pause` returns true before that, it
+ * stops and returns false; call it again to resume.
+ */
 export function advance(state: State, frames: Frames, pause?: () => boolean): boolean {
 	let stepsUntilPause = stepsPerSlice;
 	for (;;) {
@@ -127,7 +139,7 @@ function endOfList(state: State, frames: Frames, frame: Frame): void {
 
 function leaveFrame(state: State, frames: Frames, frame: Frame): void {
 	frames.pop();
-	if (frame.caller === undefined) state.bindings.length = frame.variables;
+	if (frame.caller === undefined) state.bindings.length = frame.outerBindingCount;
 	else {
 		state.bindings = frame.caller.bindings;
 		state.executing = frame.caller.executing;
@@ -135,7 +147,7 @@ function leaveFrame(state: State, frames: Frames, frame: Frame): void {
 	}
 
 	// An iteration that ended with a `break` is not cached, because replaying its output would not end the loop.
-	frame.iterations?.end?.(false);
+	frame.iterations?.end?.(discardOutput);
 	frame.recording?.end();
 }
 
@@ -169,7 +181,8 @@ function executeAction(state: State, dot: GoValue, node: Action): void {
 	state.node = node;
 	const printed = indirect(value);
 	const type = typeOf(printed);
-	if ((type?.kind === "func" || type?.kind === "chan") && !type.methods.has("String") && !type.methods.has("Error")) {
+	const isFuncOrChannel = type?.kind === "func" || type?.kind === "chan";
+	if (isFuncOrChannel && !type.methods.has("String") && !type.methods.has("Error")) {
 		fail(state, `can't print ${describe(node)} of type ${typeText(printed)}`);
 	}
 	write(state, printed === undefined ? "<no value>" : plainText(printed));
@@ -196,18 +209,18 @@ function fieldText(dot: GoValue, { variables, commands }: Pipe): string | undefi
 }
 
 function executeCondition(state: State, frames: Frames, frame: Frame, node: Branch): void {
-	const variables = state.bindings.length;
+	const outerBindingCount = state.bindings.length;
 	const value = evaluatePipe(state, frame.dot, node.pipe);
 	const { dot, seenAs } = frame;
 
 	if (isTrue(value)) {
-		if (node.kind === "if") frames.push({ list: node.body, next: 0, dot, seenAs, variables });
-		else frames.push({ list: node.body, next: 0, dot: value, seenAs: undefined, variables });
+		if (node.kind === "if") frames.push({ list: node.body, next: 0, dot, seenAs, outerBindingCount });
+		else frames.push({ list: node.body, next: 0, dot: value, seenAs: undefined, outerBindingCount });
 		return;
 	}
 
-	if (node.otherwise === undefined) state.bindings.length = variables;
-	else frames.push({ list: node.otherwise, next: 0, dot, seenAs, variables });
+	if (node.otherwise === undefined) state.bindings.length = outerBindingCount;
+	else frames.push({ list: node.otherwise, next: 0, dot, seenAs, outerBindingCount });
 }
 
 /** Executes `{{template "name" pipe}}`. The template does not see the caller's variables. */
@@ -224,7 +237,7 @@ function executeInvocation(state: State, frames: Frames, dot: GoValue, node: Inv
 		next: 0,
 		dot: value,
 		seenAs: undefined,
-		variables: bindings.length,
+		outerBindingCount: bindings.length,
 		caller: { executing, bindings },
 	});
 
@@ -234,15 +247,16 @@ function executeInvocation(state: State, frames: Frames, dot: GoValue, node: Inv
 
 /** Executes the body once for each element, or the `else` part if there are no elements. */
 function executeRange(state: State, frames: Frames, outer: Frame, node: Branch): void {
-	const variables = state.bindings.length;
+	const outerBindingCount = state.bindings.length;
 	const value = indirect(evaluatePipe(state, outer.dot, node.pipe));
 	const recording = recallOrRecord(state, node, value);
-	if (recording === "written") {
-		state.bindings.length = variables;
+	if (recording === "replayed") {
+		state.bindings.length = outerBindingCount;
 		return;
 	}
 
 	const loop = startLoop(state, node, value);
+	// Iterations are only cached individually if the loop is not being cached as a whole.
 	const iterations =
 		recording === undefined && loop !== undefined ? createIterationCache(state, node, value) : undefined;
 	const frame: Frame = {
@@ -250,7 +264,7 @@ function executeRange(state: State, frames: Frames, outer: Frame, node: Branch):
 		next: 0,
 		dot: undefined,
 		seenAs: undefined,
-		variables,
+		outerBindingCount,
 		loop,
 		recording,
 		iterations,
@@ -262,22 +276,23 @@ function executeRange(state: State, frames: Frames, outer: Frame, node: Branch):
 	}
 
 	recording?.end();
-	if (node.otherwise === undefined) state.bindings.length = variables;
+	if (node.otherwise === undefined) state.bindings.length = outerBindingCount;
 	else {
 		const { dot, seenAs } = outer;
-		frames.push({ list: node.otherwise, next: 0, dot, seenAs, variables, elseOfRange: true });
+		frames.push({ list: node.otherwise, next: 0, dot, seenAs, outerBindingCount, elseOfRange: true });
 	}
 }
 
 /** Prepares the frame for the next element; returns false if there is none. */
 function nextIteration(state: State, frame: Frame, loop: Loop): boolean {
 	const { iterations } = frame;
-	iterations?.end?.(true);
+	iterations?.end?.(cacheOutput);
 	if (!loop.next()) return false;
 	step(state);
 
 	if (iterations !== undefined && recallOrRecordIteration(state, iterations, loop)) {
-		// Skip the body, as if it had been executed. `pause` is called before the next iteration.
+		// The cached output has been written, so the body is skipped. Returning here instead of looping lets `advance`
+		// pause between iterations.
 		frame.next = frame.list.length;
 		return true;
 	}
@@ -290,9 +305,10 @@ function nextIteration(state: State, frame: Frame, loop: Loop): boolean {
 }
 
 /**
- * Writes the loop's cached output, if there is any. Otherwise starts recording the loop if its output can be reused.
+ * Writes the loop's cached output and returns `"replayed"`, if there is any. Otherwise starts recording the loop and
+ * returns the recording, or returns undefined if the loop cannot be cached as a whole.
  */
-function recallOrRecord(state: State, node: Branch, value: GoValue): Recording | "written" | undefined {
+function recallOrRecord(state: State, node: Branch, value: GoValue): Recording | "replayed" | undefined {
 	const { memo, budget, output } = state;
 	if (memo === undefined || state.recording) return undefined;
 	const list = rawOf(value);
@@ -306,7 +322,7 @@ function recallOrRecord(state: State, node: Branch, value: GoValue): Recording |
 	if (cached !== undefined) {
 		step(state, cached.steps);
 		write(state, cached.text);
-		return "written";
+		return "replayed";
 	}
 
 	const start = output.length;
@@ -323,6 +339,7 @@ function recallOrRecord(state: State, node: Branch, value: GoValue): Recording |
 	};
 }
 
+/** Returns the state for caching the loop's iterations individually; undefined if they cannot be cached. */
 function createIterationCache(state: State, node: Branch, value: GoValue): IterationCache | undefined {
 	const { memo } = state;
 	if (memo?.reads === undefined || state.recording || typeOf(value)?.kind !== "slice") return undefined;
@@ -343,7 +360,8 @@ function recallOrRecordIteration(state: State, iterations: IterationCache, loop:
 
 	const { node } = iterations;
 	const { reads } = memo;
-	const captured = loop.pipe.variables.length > 1 ? [...iterations.captured, loop.index] : iterations.captured;
+	const hasIndexVariable = loop.pipe.variables.length > 1;
+	const captured = hasIndexVariable ? [...iterations.captured, loop.index] : iterations.captured;
 
 	const cached = memo.recall(node, record, captured);
 	if (cached !== undefined && reads.same(cached.reads)) {
@@ -387,6 +405,8 @@ function bindLoopVariables(
 
 	const { bindings } = state;
 	const elementName = variables[variables.length - 1] as string;
+	// With `:=`, the pipeline has just declared the variables, so they are the last bindings. With `=`, they can be
+	// anywhere.
 	const target = assigns ? findBinding(state, elementName) : bindings[inner - 1];
 	if (target !== undefined) {
 		target.value = element;

@@ -19,6 +19,7 @@ function indexOnce(item: GoValue, key: GoValue): GoValue {
 
 	if (kind === "slice") {
 		const at = checkIndex(key, lengthOf(item));
+		// `checkIndex` allows an index that equals the length, as in Go, where it then fails with a different message.
 		if (at === lengthOf(item)) throw new Error("reflect: slice index out of range");
 		return elementAt(item, at);
 	}

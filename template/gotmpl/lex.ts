@@ -3,13 +3,18 @@ import { type Keyword, keywords, type Token, type TokenType } from "./token.ts";
 
 /** Options for splitting a template into tokens. */
 export type LexOptions = {
+	/** The left and right delimiters, usually `{{` and `}}`. */
 	readonly left: string;
 	readonly right: string;
 	/** Keywords to treat as ordinary names: `break` and `continue`, if functions with these names exist. */
 	readonly notKeywords: ReadonlySet<string>;
 };
 
+const decimalDigits = "0123456789_";
+const hexDigits = "0123456789abcdefABCDEF_";
 const spaces = " \t\r\n";
+
+/** A trim marker is the `- ` in `{{- ` or the ` -` in ` -}}`. It removes the whitespace next to the action. */
 const trimMarkerLength = 2;
 
 /** Splits a template into tokens. The last token is `eof` or `error`. */
@@ -20,11 +25,16 @@ export function lex(text: string, options: LexOptions): Token[] {
 	return scan.tokens;
 }
 
+/** The state of the lexer. */
 type Scan = LexOptions & {
 	readonly text: string;
 	readonly tokens: Token[];
+	/** The current offset in the text. */
 	at: number;
-	/** Line number of the offset `lineAt`; both only move forward. */
+	/**
+	 * `line` is the line number at the offset `lineAt`. `emit` moves both forward, so that each newline is counted only
+	 * once.
+	 */
 	line: number;
 	lineAt: number;
 	/** Number of open parentheses in the current action. */
@@ -223,6 +233,7 @@ function lexQuoted(scan: Scan): Step {
 	}
 
 	scan.at++;
+	// A character literal such as 'a' is a number.
 	emit(scan, mark === "'" ? "number" : "string", start);
 	return lexAction;
 }
@@ -234,6 +245,7 @@ function lexQuoted(scan: Scan): Step {
 function lexNumber(scan: Scan, start: number): Step {
 	scan.at = start;
 	let valid = scanNumber(scan);
+	// A sign directly after the number starts the imaginary part.
 	if (valid && /^[+-]$/.test(scan.text[scan.at] ?? "")) valid = scanNumber(scan) && scan.text[scan.at - 1] === "i";
 
 	if (!valid) return fail(scan, start, `bad number syntax: ${quote(scan.text.slice(start, scan.at))}`);
@@ -244,20 +256,23 @@ function lexNumber(scan: Scan, start: number): Step {
 /** Consumes the characters of a number. If a letter or digit follows, consumes that too and returns false. */
 function scanNumber(scan: Scan): boolean {
 	accept(scan, "+-");
-	let digits = "0123456789_";
+	let digits = decimalDigits;
 	if (accept(scan, "0")) {
-		if (accept(scan, "xX")) digits = "0123456789abcdefABCDEF_";
+		if (accept(scan, "xX")) digits = hexDigits;
 		else if (accept(scan, "oO")) digits = "01234567_";
 		else if (accept(scan, "bB")) digits = "01_";
 	}
 
 	acceptRun(scan, digits);
 	if (accept(scan, ".")) acceptRun(scan, digits);
-	// Only decimal numbers (11 allowed characters) and hexadecimal numbers (23) can have an exponent.
-	const exponent = digits.length === 11 ? "eE" : digits.length === 23 ? "pP" : "";
+
+	// Only decimal and hexadecimal numbers can have an exponent.
+	let exponent = "";
+	if (digits === decimalDigits) exponent = "eE";
+	if (digits === hexDigits) exponent = "pP";
 	if (accept(scan, exponent)) {
 		accept(scan, "+-");
-		acceptRun(scan, "0123456789_");
+		acceptRun(scan, decimalDigits);
 	}
 
 	accept(scan, "i");
@@ -267,6 +282,7 @@ function scanNumber(scan: Scan): boolean {
 	return false;
 }
 
+/** Consumes the next character if it is one of `characters`, and returns whether it did. */
 function accept(scan: Scan, characters: string): boolean {
 	const character = scan.text[scan.at];
 	if (character === undefined || !characters.includes(character)) return false;
@@ -325,7 +341,7 @@ function isAlphanumeric(character: string): boolean {
 	return /^[\p{L}\p{Nd}]$/u.test(character);
 }
 
-/** Returns the whole character at an offset; `""` at the end. */
+/** Returns the character at an offset, including both halves of a surrogate pair; `""` at the end of the text. */
 function characterAt(text: string, at: number): string {
 	const code = text.codePointAt(at);
 	return code === undefined ? "" : String.fromCodePoint(code);

@@ -9,14 +9,16 @@ import { type GoValue, goValue, rawOf, type Typed, typeOf } from "./values.ts";
 /** A `range` that is being executed. */
 export type Loop = {
 	readonly pipe: Pipe;
-	/** Number of variables that exist when an iteration starts. */
+	/**
+	 * Number of variables in scope when an iteration starts. Any that the body declares are removed after each iteration.
+	 */
 	readonly inner: number;
 	/** Moves to the next element; returns false if there is none. */
 	next(): boolean;
 	/** Index (or key) and element of the current iteration. */
 	index: GoValue;
 	element: GoValue;
-	/** The interface type that the elements were declared with, if any; see `Binding.seenAs`. */
+	/** The interface type that the elements were declared with, if any. It only affects error messages. */
 	readonly seenAs: GoType | undefined;
 };
 
@@ -33,6 +35,7 @@ export function startLoop(state: State, { pipe }: Branch, value: GoValue): Loop 
 	if (type.kind === "map") return pairLoop(base, sortedEntries(value), interfaceElement(value));
 	if (type.kind === "chan") return isNilValue(value) ? undefined : pairLoop(base, channelPairs(value, type.elem));
 
+	// An iterator function yields one or two values at a time; for ordinary functions, `yields` is 0.
 	if (type.kind === "func" && type.yields !== 0) {
 		if (type.yields === 1) rejectTwoVariables(state, pipe, value, "");
 		return pairLoop(base, iteratorPairs(value, type.parameters, type.yields, pipe.variables.length > 1));
@@ -117,13 +120,14 @@ function* iteratorPairs(
 
 		const [key, element] = item as readonly [unknown, unknown];
 		const keyValue = goValue(first, key);
+		// As in Go, a loop with only one variable receives the first value of each pair.
 		yield hasTwoVariables ? [keyValue, goValue(second, element)] : [undefined, keyValue];
 	}
 }
 
 /**
  * Fails if two variables are used with an integer or a single-value iterator, because neither has an index. Go's
- * messages for the two cases differ by one word, which the caller passes as `to`.
+ * message has the word "to" for an integer but omits it for an iterator, so the caller passes `"to "` or `""`.
  */
 function rejectTwoVariables(state: State, pipe: Pipe, value: GoValue, to: string): void {
 	if (pipe.variables.length > 1) fail(state, `can't use ${plainText(value)} ${to}iterate over more than one variable`);

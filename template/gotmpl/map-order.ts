@@ -4,7 +4,7 @@ import { type GoValue, kindOf, rawOf, typeText } from "./values.ts";
 
 /**
  * The order of keys of different kinds, in a map whose keys can have any type. Go does not define it; this is the order
- * in consul-template 0.42.
+ * in consul-template 0.42. `invalid` is the kind of nil, and `integer` covers all integer kinds except uint64.
  */
 const kindRanks = ["invalid", "string", "uint64", "integer", "float64", "bool"] as const;
 

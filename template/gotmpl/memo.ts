@@ -1,9 +1,11 @@
 /**
  * Caches the output of loops for the next execution. A loop over the same list produces the same output if its body
- * reads only the element, its own variables, and outer variables whose values have not changed. Lists are immutable, so
- * new data is always a new list.
+ * reads only the element, its own variables, and outer variables whose values have not changed. Those outer variables
+ * are the loop's "captures". Lists are immutable, so new data is always a new list, and lists can be compared by
+ * identity.
  *
- * If one of a thousand services has changed, only that service's loop is executed again.
+ * For example, a template may loop over the instances of each of a thousand services. If one service has changed, only
+ * its loop is executed again.
  *
  * A loop whose body reads external data (`Reads`) is cached per iteration: an iteration over the same element produces
  * the same output if the data that it read has not changed.
@@ -17,12 +19,16 @@ export type Memo = {
 	/** Returns the outer variables that the loop's body reads; undefined if its output also depends on something else. */
 	captures(loop: Branch): readonly string[] | undefined;
 	/**
-	 * Like `captures`, but for a single iteration, whose body may read external data. Also returns undefined if it is
-	 * better to cache the loops inside the body.
+	 * Like `captures`, but for a single iteration, whose body may read external data. Also returns undefined if the loop
+	 * can be cached as a whole, or if it is better to cache the loops inside its body.
 	 */
 	iterationCaptures(loop: Branch): readonly string[] | undefined;
-	/** Returns the cached result, if any. `over` is the loop's list, or the element of an iteration. */
+	/**
+	 * Returns the cached result, if there is one with the same captured values. `subject` is the loop's list, or the
+	 * element of an iteration.
+	 */
 	recall(loop: Branch, over: object, captured: Captured): CachedLoop | undefined;
+	/** Stores a result for `recall`. */
 	keep(loop: Branch, over: object, cached: CachedLoop): void;
 	readonly reads: Reads | undefined;
 };
@@ -32,8 +38,8 @@ export type Reads = {
 	/** Returns whether the function's result depends only on its arguments and on data that is recorded here. */
 	isRead(name: string): boolean;
 	/**
-	 * Returns whether calling the function makes `end` return undefined. Iterations that do not reach the call are still
-	 * cached.
+	 * Returns whether the function uses data that is not recorded, so that calling it makes `end` return undefined. A
+	 * loop with such a call can still be cached for the iterations that do not reach the call.
 	 */
 	isUnrecorded?(name: string): boolean;
 	/** Starts recording. */
@@ -73,7 +79,8 @@ export function newMemo(
 	const iterationCaptures = withCache((loop) => {
 		if (reads === undefined || captures(loop) !== undefined) return undefined;
 
-		// An inner loop whose body reads data caches its own iterations, which are smaller.
+		// If an inner loop reads external data, this loop is not cached. The inner loop then caches its own iterations,
+		// which are smaller, so less has to be executed again after a change.
 		const readsNothing = (name: string) => isPure(name) || reads.isUnrecorded?.(name) === true;
 		const allowed = (inner: Branch) => findCaptures(inner, definitions, readsNothing) !== undefined;
 		return findCaptures(loop, definitions, (name) => readsNothing(name) || reads.isRead(name), allowed);
@@ -101,22 +108,27 @@ export function newMemo(
 	};
 }
 
+/**
+ * Caches the result of `find` for each loop. A result of undefined is stored as null, to distinguish it from a cache
+ * miss.
+ */
 function withCache(find: (loop: Branch) => readonly string[] | undefined) {
 	const cache = new Map<Branch, readonly string[] | null>();
 
 	return (loop: Branch) => {
-		let known = cache.get(loop);
-		if (known === undefined) {
-			known = find(loop) ?? null;
-			cache.set(loop, known);
+		let cached = cache.get(loop);
+		if (cached === undefined) {
+			cached = find(loop) ?? null;
+			cache.set(loop, cached);
 		}
-		return known ?? undefined;
+		return cached ?? undefined;
 	};
 }
 
 /**
- * Returns the values of these variables, or of their fields (`$a.Name`). Returns undefined if any of them can be
- * mutated in place.
+ * Returns the current values of the captured variables, for comparison with those of a cached result. A name such as
+ * `$a.Name` stands for one field, which is used if `$a` as a whole cannot be compared. Returns undefined if a value can
+ * be mutated in place, because comparing it by identity would miss changes.
  */
 export function capturedValues(
 	names: readonly string[],
@@ -154,8 +166,8 @@ export function immutableRecord(element: GoValue): object | undefined {
 }
 
 /**
- * Structs without methods are external records, which never change. Maps can be changed by `sprig_set`, and stores by
- * their methods.
+ * Returns whether a value can never change. That is true of structs without methods, which are records from external
+ * data. Maps can be changed by `sprig_set`, and a struct with methods (such as `scratch`) can be changed by them.
  */
 function isImmutable({ type }: Typed): boolean {
 	return type.kind === "struct" && type.methods.size === 0;
@@ -179,7 +191,7 @@ function findCaptures(
 		for (const node of statements) visitStatement(node, known);
 	}
 
-	/** `known` lists the variables that the body itself declares; this function adds to it. */
+	/** `locals` lists the variables that the loop's body itself declares; this function adds to it. */
 	function visitStatement(node: Statement, known: string[]): void {
 		switch (node.kind) {
 			case "text":
@@ -202,6 +214,7 @@ function findCaptures(
 			case "template": {
 				if (node.pipe !== undefined) visitPipeline(node.pipe, known);
 				const definition = definitions.get(node.name);
+				// A template that is undefined or recursive cannot be analyzed.
 				if (definition === undefined || invoked.has(node.name)) throw new Impure();
 				invoked.add(node.name);
 				visitList(definition, ["$"]);
@@ -214,18 +227,22 @@ function findCaptures(
 		for (const { words } of pipe.commands) for (const word of words) visitOperand(word, known);
 		for (const name of pipe.variables) {
 			if (!pipe.assigns) known.push(name);
+			// Assigning to an outer variable is a side effect, which cached output would not repeat.
 			else if (!known.includes(name)) throw new Impure();
 		}
 	}
 
 	function visitOperand(node: Operand, known: string[]): void {
 		if (node.kind === "identifier" && !isPure(node.name)) throw new Impure();
-		if (node.kind === "variable" && !known.includes(node.name))
+		if (node.kind === "variable" && !known.includes(node.name)) {
+			// Only the first field is included: `$a.b.c` is captured as `$a.b`.
 			captured.add([node.name, ...node.path.slice(0, 1)].join("."));
+		}
 		if (node.kind === "chain") visitOperand(node.start, known);
 		if (node.kind === "pipe") visitPipeline(node, known);
 	}
 
+	// With `=`, the loop itself assigns to outer variables.
 	if (loop.pipe.assigns) return undefined;
 	try {
 		visitList(loop.body, loop.pipe.variables);

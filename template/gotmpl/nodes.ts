@@ -2,10 +2,11 @@ import { quote } from "./format/quote.ts";
 import type { NumberForms } from "./number-literal.ts";
 
 /**
- * The node types of the syntax tree. `at` is the UTF-16 offset that errors refer to, and `describe` returns a node's
- * source in a normalized form.
+ * The node types of the syntax tree. In each node, `at` is its UTF-16 offset in the template text, which errors refer
+ * to.
  */
 export type Text = { readonly kind: "text"; readonly at: number; readonly text: string };
+/** An action such as `{{ .Name }}`, which prints the value of its pipeline or assigns it to a variable. */
 export type Action = { readonly kind: "action"; readonly at: number; readonly pipe: Pipe };
 
 /** `if`, `with` and `range`; they differ only in how they use the value of their pipeline. */
@@ -14,6 +15,7 @@ export type Branch = {
 	readonly at: number;
 	readonly pipe: Pipe;
 	readonly body: List;
+	/** The `else` part, if there is one. */
 	readonly otherwise: List | undefined;
 };
 
@@ -41,13 +43,14 @@ export type Pipe = {
 	readonly commands: readonly Command[];
 };
 
+/** One stage of a pipeline: a value, or a function followed by its arguments. */
 export type Command = { readonly kind: "command"; readonly at: number; readonly words: readonly Operand[] };
 
 export type Identifier = { readonly kind: "identifier"; readonly at: number; readonly name: string };
-/** `.a.b` */
+/** A path of fields that starts at dot, such as `.a.b`. */
 export type Field = { readonly kind: "field"; readonly at: number; readonly path: readonly string[] };
 
-/** `$x.a.b`; `name` includes the `$`. */
+/** A variable with an optional path of fields, such as `$x.a.b`. `name` includes the `$`. */
 export type Variable = {
 	readonly kind: "variable";
 	readonly at: number;
@@ -55,7 +58,7 @@ export type Variable = {
 	readonly path: readonly string[];
 };
 
-/** `(pipe).a.b` or `function.a` */
+/** A path of fields that starts at the result of an operand, such as `(pipe).a.b` or `function.a`. */
 export type Chain = {
 	readonly kind: "chain";
 	readonly at: number;

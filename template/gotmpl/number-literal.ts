@@ -32,6 +32,7 @@ export function readNumber(text: string): NumberForms | { readonly reason: strin
 
 	if (text.endsWith("i")) {
 		const complex = readComplex(text);
+		// A complex number whose imaginary part is 0 can also be used as a real number.
 		if (complex !== undefined) return { complex, ...(complex[1] === 0 ? floatForms(complex[0]) : {}) };
 	}
 
@@ -51,6 +52,7 @@ export function readNumber(text: string): NumberForms | { readonly reason: strin
 
 	const float = readFloat(text);
 	if (float === undefined) return { reason: `illegal number syntax: ${quote(text)}` };
+	// Without a point or an exponent, the literal is an integer that was too large for the types above.
 	if (!/[.eEpP]/.test(text)) return { reason: `integer overflow: ${quote(text)}` };
 	return floatForms(float);
 }
@@ -86,9 +88,10 @@ function readFloat(text: string): number | undefined {
 	const hex = /^0[xX]([\da-fA-F]*)(?:\.([\da-fA-F]*))?[pP]([+-]?\d+)$/.exec(digits);
 	let magnitude: number;
 	if (hex !== null) {
-		const [, whole = "", fraction = "", exponent = ""] = hex;
-		if (whole + fraction === "") return undefined;
-		magnitude = Number(BigInt(`0x${whole}${fraction}`)) * 2 ** (Number(exponent) - 4 * fraction.length);
+		const [, integerPart = "", fraction = "", exponent = ""] = hex;
+		if (integerPart + fraction === "") return undefined;
+		// The exponent is a power of two, and each hexadecimal digit of the fraction lowers it by four.
+		magnitude = Number(BigInt(`0x${integerPart}${fraction}`)) * 2 ** (Number(exponent) - 4 * fraction.length);
 	} else {
 		if (!/^(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?$/.test(digits)) return undefined;
 		magnitude = Number(digits);
@@ -104,6 +107,7 @@ function readComplex(text: string): readonly [number, number] | undefined {
 	const imaginaryOnly = readFloat(body) ?? readIntegerAsFloat(body);
 	if (imaginaryOnly !== undefined) return [0, imaginaryOnly];
 
+	// Looks for the sign between the two parts. Each one is tried, because a sign can also belong to an exponent.
 	for (let at = body.length - 1; at > 0; at--) {
 		const sign = body[at];
 		if (sign !== "+" && sign !== "-") continue;

@@ -19,14 +19,15 @@ import { unquote } from "./unquote.ts";
 export type ParserOptions = {
 	readonly name: string;
 	readonly text: string;
+	/** The left and right delimiters, usually `{{` and `}}`. */
 	readonly left: string;
 	readonly right: string;
 	readonly isFunction: (name: string) => boolean;
 };
 
 /**
- * Maximum nesting of parentheses and control structures. It ensures that no function that walks the tree can overflow
- * the stack. Go limits only parentheses, and allows deeper nesting.
+ * Maximum nesting of parentheses and control structures, so that no function that walks the tree can overflow the
+ * stack. This is stricter than Go, which limits only parentheses and has a higher limit.
  */
 const depthMax = 250;
 
@@ -63,6 +64,7 @@ export function parseTemplates(options: ParserOptions): Map<string, List> {
 	return parser.definitions;
 }
 
+/** The state of the parser, which is a recursive descent parser that follows Go's text/template/parse. */
 type Parser = ParserOptions & {
 	readonly tokens: readonly Token[];
 	/** Index of the next token to read. */
@@ -82,8 +84,8 @@ type Scope = { readonly variables: string[]; ranges: number };
 const newScope = (): Scope => ({ variables: ["$"], ranges: 0 });
 
 /**
- * `{{end}}` or `{{else}}`, which end a list of statements. `follows` is the `if` or `with` in `{{else if` or
- * `{{else with`.
+ * `{{end}}` or `{{else}}`, which end a list of statements. For `{{else if ...}}` and `{{else with ...}}`,
+ * `chainedKeyword` is the token after `else`.
  */
 type End = { readonly kind: "end" | "else"; readonly follows: Token | undefined };
 
@@ -133,12 +135,18 @@ function expect(parser: Parser, type: TokenType, context: string): Token {
 	return token.type === type ? token : unexpected(parser, token, context);
 }
 
+/**
+ * Fails because of an unexpected token, or with the lexer's message for an `error` token. `context` names the construct
+ * that is being parsed.
+ */
 function unexpected(parser: Parser, token: Token, context: string): never {
 	if (token.type !== "error") return fail(parser, `unexpected ${describeToken(token)} in ${context}`);
 	if (parser.actionLine === 0 || parser.actionLine === token.line) return fail(parser, token.value);
 
+	// The action spans several lines, so the message also says where it starts, without repeating the word "action".
 	const origin = `started at ${parser.name}:${parser.actionLine}`;
-	return fail(parser, `${token.value} ${token.value.endsWith(" action") ? origin : `in action ${origin}`}`);
+	const suffix = token.value.endsWith(" action") ? origin : `in action ${origin}`;
+	return fail(parser, `${token.value} ${suffix}`);
 }
 
 /** Enters a nested construct, and fails if the nesting is too deep. The caller decrements the depth afterwards. */
@@ -178,6 +186,10 @@ function parseDefinedList(parser: Parser, context: string): List {
 	return list;
 }
 
+/**
+ * Adds a definition. A name can only be defined twice if one of the definitions is empty, and the other one is then
+ * used.
+ */
 function define(parser: Parser, name: string, list: List): void {
 	const existing = parser.definitions.get(name);
 	if (existing === undefined || isEmptyList(existing)) parser.definitions.set(name, list);
@@ -281,7 +293,7 @@ function parseBlock(parser: Parser): Statement {
  * scope there.
  */
 function parseBranch(parser: Parser, kind: "if" | "with" | "range"): Statement {
-	const variables = parser.scope.variables.length;
+	const outerVariableCount = parser.scope.variables.length;
 	const pipe = parsePipe(parser, kind, "rightDelimiter");
 
 	if (kind === "range") parser.scope.ranges++;
@@ -289,11 +301,12 @@ function parseBranch(parser: Parser, kind: "if" | "with" | "range"): Statement {
 	if (kind === "range") parser.scope.ranges--;
 
 	const otherwise = end.kind === "else" ? parseElseBranch(parser, kind, end) : undefined;
-	parser.scope.variables.length = variables;
+	parser.scope.variables.length = outerVariableCount;
 	return { kind, at: pipe.at, pipe, body, otherwise };
 }
 
 function parseElseBranch(parser: Parser, kind: "if" | "with" | "range", start: End): List {
+	// `{{else if ...}}` is parsed as a nested branch, which also consumes the `{{end}}` that both share.
 	if (kind !== "range" && start.follows?.type === kind) {
 		readNonSpace(parser);
 		descend(parser);
@@ -336,7 +349,10 @@ function parsePipe(parser: Parser, context: string, end: "rightDelimiter" | "rig
 	return { kind: "pipe", at, variables, assigns, commands };
 }
 
-/** Reads `$x :=` or `$x =`, and in a range also `$i, $x :=`. Reads nothing if something else follows. */
+/**
+ * Reads `$x :=` or `$x =`, and in a range also `$i, $x :=`. If the pipeline does not start with one of these, it
+ * consumes nothing.
+ */
 function parseVariables(
 	parser: Parser,
 	context: string,
@@ -355,6 +371,7 @@ function parseVariables(
 			return { variables, assigns: next.type === "assign" };
 		}
 
+		// Without `:=`, `=` or a comma after it, the variable is an operand, so the parser backs up.
 		if (next.type !== "char" || next.value !== ",") {
 			parser.next = start;
 			return { variables, assigns: false };
@@ -398,7 +415,7 @@ function parseParenthesized(parser: Parser): Pipe {
 	return pipe;
 }
 
-/** Parses the fields after a term: `$x.a.b`, `(f 1).c`. */
+/** Parses any fields that follow a term, as in `$x.a.b` or `(f 1).c`, and returns the term with them. */
 function withFields(parser: Parser, term: Operand): Operand {
 	if (peek(parser).type !== "field") return term;
 
@@ -415,8 +432,8 @@ function withFields(parser: Parser, term: Operand): Operand {
 /** Parses an operand without parentheses and fields; returns undefined, and reads nothing, if no operand follows. */
 function parseTerm(parser: Parser): Operand | undefined {
 	const token = readNonSpace(parser);
-	const term = termReaders[token.type];
-	if (term !== undefined) return term(parser, token);
+	const readTerm = termReaders[token.type];
+	if (readTerm !== undefined) return readTerm(parser, token);
 	parser.next--;
 	return undefined;
 }

@@ -11,7 +11,10 @@ import type { GoFunction, GoValue } from "./values.ts";
 export type Binding = {
 	readonly name: string;
 	value: GoValue;
-	/** The interface type that the value was declared with, if any. It only affects error messages. */
+	/**
+	 * The interface type that the value was declared with, if any. Go's error messages name this static type instead of
+	 * the value's dynamic type; it has no other effect.
+	 */
 	seenAs: GoType | undefined;
 };
 
@@ -24,10 +27,16 @@ export type State = {
 	readonly functions: ReadonlyMap<string, GoFunction>;
 	/** Returns whether a name refers to a Go built-in that is not overridden in `functions`. */
 	readonly isBuiltin: (name: string) => boolean;
-	/** The sources of defined templates that are not in `text`, by template name. */
+	/** For each template that is defined outside `text` (in a partial), the source that defines it, by template name. */
 	readonly shared: ReadonlyMap<string, Source>;
-	/** Called before each function call with the call's offset in the text (or in the text of `shared`). */
+	/**
+	 * Called before each function call with the call's offset. If the call is outside `text`, `shared` is the source that
+	 * contains it.
+	 */
 	readonly onCall: ((offset: number, shared: Source | undefined) => void) | undefined;
+	/**
+	 * What a missing map key evaluates to: no value (`none`), the zero value of the element type (`zero`), or an `error`.
+	 */
 	readonly missingKey: "none" | "zero" | "error";
 	readonly budget: Budget;
 	readonly output: string[];
@@ -37,11 +46,14 @@ export type State = {
 	node: Node | undefined;
 	/** Variables; the innermost one is last. */
 	bindings: Binding[];
-	/** Like `Binding.seenAs`, but for dot. */
+	/** Like `Binding.staticType`, but for the current value of `.`. */
 	dotSeenAs: GoType | undefined;
 	/** The cached output of loops from earlier executions. */
 	readonly memo: Memo | undefined;
-	/** Whether an enclosing loop is being recorded; loops inside it are then not recorded separately. */
+	/**
+	 * Whether the output of an enclosing loop is being recorded for the cache. Loops inside it are then not cached
+	 * separately.
+	 */
 	recording: boolean;
 };
 

@@ -24,8 +24,8 @@ export type ParseOptions = {
 	/** Functions that the text may call in addition to Go's built-ins. Calling any other function is a parse error. */
 	readonly functions?: FunctionNames;
 	/**
-	 * Additional named templates whose definitions can be called. If several sources define the same template, the last
-	 * one wins, and `text` overrides them all (unless its definition is empty, as in Go).
+	 * Additional sources, such as partials, whose definitions the text can call. If several sources define the same
+	 * template, the last one wins, and `text` overrides them all (unless its definition is empty, as in Go).
 	 */
 	readonly shared?: readonly Source[];
 	/** Left delimiter; `{{` if absent or empty. */
@@ -34,7 +34,10 @@ export type ParseOptions = {
 	readonly rightDelimiter?: string;
 };
 
-/** What a missing map key evaluates to: no value, the zero value of the map's element type, or an error. */
+/**
+ * What a missing map key evaluates to, as in Go's `missingkey` option: no value (`default` and `invalid`), the zero
+ * value of the map's element type (`zero`), or an `error`.
+ */
 export type MissingKey = "default" | "invalid" | "zero" | "error";
 
 /** Options of `execute`. */
@@ -48,13 +51,13 @@ export type ExecuteOptions = {
 	/** Name of the defined template to execute; the text itself if absent. */
 	readonly template?: string;
 	/**
-	 * Called before each function call, after its arguments were evaluated, with the call's offset in the text (or in the
-	 * text of `shared`).
+	 * Called before each function call, after its arguments were evaluated, with the call's offset. If the call is not in
+	 * the main text, `shared` is the source that contains it.
 	 */
 	readonly onCall?: (offset: number, shared: Source | undefined) => void;
 	/**
-	 * A memo from this template's `memo` method. Loops over lists that it has cached are not executed again. With a memo,
-	 * values must never be mutated.
+	 * A cache for the output of loops, from this template's `memo` method. A loop is not executed again if its list and
+	 * inputs are the same as in an earlier execution. Lists are compared by identity, so values must never be mutated.
 	 */
 	readonly memo?: Memo;
 };
@@ -62,8 +65,8 @@ export type ExecuteOptions = {
 /** An execution that can be paused and resumed. */
 export type Execution = {
 	/**
-	 * Executes until the end (returns true), or until `pause` returns true (returns false). `pause` is called every few
-	 * hundred statements.
+	 * Executes until the template has finished, and then returns true. `pause` is called every few hundred statements; if
+	 * it returns true, this stops and returns false, and can be called again to resume.
 	 *
 	 * @throws TemplateError `TEMPLATE_EXECUTE`
 	 */
@@ -115,6 +118,7 @@ export function parse(options: ParseOptions): Template {
 		});
 
 		for (const [defined, list] of parsed) {
+			// An empty definition does not replace an earlier one, unless it is the main template.
 			if (defined !== name && isEmptyList(list) && definitions.has(defined)) continue;
 			definitions.set(defined, list);
 			if (source === main) shared.delete(defined);

@@ -15,6 +15,11 @@ export type Keyword =
 	| "template"
 	| "with";
 
+/**
+ * The kinds of tokens. `assign` is `=`, `declare` is `:=`, `char` is any other punctuation such as a comma, and `text`
+ * is everything outside the delimiters. `field` is `.name`, `variable` is `$name`, and `identifier` is the name of a
+ * function.
+ */
 export type TokenType =
 	| Keyword
 	| "assign"

@@ -11,7 +11,7 @@ export function isTrue(value: GoValue): boolean {
 	return value instanceof Typed ? isTypedTrue(value) : lengthOf(value) > 0;
 }
 
-/** NaN is true, because it is not zero. */
+/** Returns whether a primitive is true. Unlike in JavaScript, NaN is true, because it is not zero. */
 function isPlainTrue(raw: unknown): boolean {
 	return raw !== false && raw !== "" && raw !== 0 && raw !== 0n && raw !== undefined;
 }

@@ -26,6 +26,7 @@ import {
 	valueType,
 } from "./types.ts";
 
+/** The types that can be named in any type expression: Go's predeclared types, and `reflect.Value`. */
 const predeclared: ReadonlyMap<string, GoType> = new Map<string, GoType>([
 	...[boolType, stringType, float64Type, complex128Type, intType, int8Type, int16Type, int32Type, int64Type].map(
 		(type) => [type.text, type] as const,
@@ -83,7 +84,10 @@ function readType(reader: Reader): GoType {
 	return type;
 }
 
-/** Reads what follows `func(`. A second result is always `error`, which our functions throw instead. */
+/**
+ * Reads what follows `func(`. A second result must be `error`. It is not part of the returned type, because our
+ * functions throw their errors.
+ */
 function readSignature(reader: Reader): FuncType {
 	const parameters: GoType[] = [];
 	let variadic = false;

@@ -1,6 +1,6 @@
 /**
- * Go's types, as far as a template can see them: what `%T` prints, which types are assignable to which, and their
- * fields and methods. Unnamed types are interned (`sliceOf(stringType) === sliceOf(stringType)`), so types can be
+ * The parts of Go's type system that a template can observe: what `%T` prints, which types are assignable to which, and
+ * their fields and methods. Unnamed types are interned (`sliceOf(stringType) === sliceOf(stringType)`), so types can be
  * compared with `===`.
  */
 
@@ -22,7 +22,10 @@ type TypeBase = {
 	readonly methods: ReadonlyMap<string, GoMethod>;
 };
 
-/** A method. `call` receives the raw receiver first, then the arguments (`goFunc` explains "raw"). */
+/**
+ * A method. `call` receives the receiver first and then the arguments, all as plain JavaScript data without their Go
+ * types ("raw" data, see values.ts).
+ */
 export type GoMethod = {
 	readonly type: FuncType;
 	readonly call: (...receiverAndArguments: never[]) => unknown;
@@ -57,7 +60,11 @@ const noMethods: ReadonlyMap<string, GoMethod> = new Map();
 /** The properties that are specific to one kind of type. */
 type Shape<T extends GoType> = T extends GoType ? Omit<T, keyof TypeBase> : never;
 
-/** Creates a type that is its own `underlying`, which an object literal cannot express. */
+/** Whether a type has a name of its own; the second argument of `makeType`. */
+const hasName = true;
+const hasNoName = false;
+
+/** Creates a type whose `underlying` refers to the type itself, which an object literal cannot express. */
 function makeType<T extends GoType>(text: string, named: boolean, shape: Shape<T>): T {
 	const type = { ...shape, text, named, methods: noMethods } as unknown as T & { underlying: GoType };
 	type.underlying = type;
@@ -65,7 +72,7 @@ function makeType<T extends GoType>(text: string, named: boolean, shape: Shape<T
 }
 
 function basic(kind: BasicKind): BasicType {
-	return makeType<BasicType>(kind, true, { kind });
+	return makeType<BasicType>(kind, hasName, { kind });
 }
 
 export const boolType = basic("bool");
@@ -85,13 +92,13 @@ export const float64Type = basic("float64");
 export const complex128Type = basic("complex128");
 export const stringType = basic("string");
 /** `interface {}`: any value, including nil. */
-export const anyType = makeType<InterfaceType>("interface {}", false, { kind: "interface" });
-export const errorType = makeType<InterfaceType>("error", true, { kind: "interface" });
+export const anyType = makeType<InterfaceType>("interface {}", hasNoName, { kind: "interface" });
+export const errorType = makeType<InterfaceType>("error", hasName, { kind: "interface" });
 /**
  * The parameter type of functions that inspect the value itself, as Go's built-in `index`, `len` and `eq` do.
  * It is like `interface {}`, except that it distinguishes an absent value (`undefined`) from nil (`null`).
  */
-export const valueType = makeType<InterfaceType>("reflect.Value", true, { kind: "interface" });
+export const valueType = makeType<InterfaceType>("reflect.Value", hasName, { kind: "interface" });
 
 const slices = new WeakMap<GoType, SliceType>();
 const pointers = new WeakMap<GoType, PointerType>();
@@ -108,7 +115,7 @@ function intern<T extends GoType>(cache: WeakMap<GoType, T>, base: GoType, make:
 
 /** Returns the type `[]ELEM`. */
 export function sliceOf(elem: GoType): SliceType {
-	return intern(slices, elem, () => makeType<SliceType>(`[]${elem.text}`, false, { kind: "slice", elem }));
+	return intern(slices, elem, () => makeType<SliceType>(`[]${elem.text}`, hasNoName, { kind: "slice", elem }));
 }
 
 /** Returns the type `map[KEY]ELEM`. */
@@ -120,21 +127,21 @@ export function mapOf(key: GoType, elem: GoType): MapType {
 	}
 
 	return intern(byElem, elem, () =>
-		makeType<MapType>(`map[${key.text}]${elem.text}`, false, { kind: "map", key, elem }),
+		makeType<MapType>(`map[${key.text}]${elem.text}`, hasNoName, { kind: "map", key, elem }),
 	);
 }
 
 /** Returns the type `*ELEM`. */
 export function pointerTo(elem: GoType): PointerType {
 	return intern(pointers, elem, () => {
-		const type = makeType<PointerType>(`*${elem.text}`, false, { kind: "pointer", elem });
+		const type = makeType<PointerType>(`*${elem.text}`, hasNoName, { kind: "pointer", elem });
 		return { ...type, methods: elem.methods, underlying: type };
 	});
 }
 
 /** Returns the type `<-chan ELEM`. */
 export function channelOf(elem: GoType): ChanType {
-	return intern(channels, elem, () => makeType<ChanType>(`<-chan ${elem.text}`, false, { kind: "chan", elem }));
+	return intern(channels, elem, () => makeType<ChanType>(`<-chan ${elem.text}`, hasNoName, { kind: "chan", elem }));
 }
 
 /** Returns the type of a function. With `variadic`, the last parameter is the type of each remaining argument. */
@@ -146,7 +153,7 @@ export function funcType(
 	const variadic = options.variadic ?? false;
 	const list = parameters.map((p, i) => (variadic && i === parameters.length - 1 ? `...${p.text}` : p.text));
 
-	return makeType<FuncType>(`func(${list.join(", ")}) ${result.text}`, false, {
+	return makeType<FuncType>(`func(${list.join(", ")}) ${result.text}`, hasNoName, {
 		kind: "func",
 		parameters,
 		variadic,
@@ -158,7 +165,7 @@ export function funcType(
 /** Returns `iter.Seq[V]` (one type) or `iter.Seq2[K,V]` (two types). */
 export function iteratorType(...elements: readonly [GoType] | readonly [GoType, GoType]): FuncType {
 	const text = `iter.Seq${elements.length === 2 ? "2" : ""}[${elements.map((e) => e.text).join(",")}]`;
-	return makeType<FuncType>(text, true, {
+	return makeType<FuncType>(text, hasName, {
 		kind: "func",
 		parameters: elements,
 		variadic: false,
@@ -196,6 +203,7 @@ export function namedType<T extends GoType>(name: string, base: T, methods: Meth
  */
 export function isAssignable(from: GoType, to: GoType): boolean {
 	if (from === to || to === anyType || to === valueType) return true;
+	// The only remaining interface type is `error`, which a type implements by having an `Error` method.
 	if (to.kind === "interface") return from.methods.has("Error");
 	return from.underlying === to.underlying && (!from.named || !to.named);
 }

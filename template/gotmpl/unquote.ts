@@ -1,6 +1,7 @@
 import { bytesOfText, joinTexts, textOfBytes } from "./bytes.ts";
 import { runeText } from "./format/quote.ts";
 
+/** The character codes of the single-letter escapes, such as `\n`. */
 const escapes: ReadonlyMap<string, number> = new Map([
 	["a", 7],
 	["b", 8],
@@ -36,11 +37,17 @@ export function unquoteCharacter(literal: string): number | { readonly reason: s
 	return read.code;
 }
 
-type Character = { readonly code: number; readonly next: number; readonly isByte: boolean };
+type Character = {
+	readonly code: number;
+	/** The offset after the character or escape. */
+	readonly next: number;
+	/** Whether `code` is a single non-ASCII byte rather than a code point. */
+	readonly isByte: boolean;
+};
 
 /**
- * Reads one character or escape (see "Rune literals" in the Go specification). In a string, `\x` and octal escapes are
- * bytes.
+ * Reads one character or escape (see "Rune literals" in the Go specification). In a string, `\x` and octal escapes
+ * stand for bytes, while `\u` and `\U` stand for code points.
  */
 function readCharacter(literal: string, at: number, quote: string): Character | undefined {
 	const first = literal[at];
@@ -48,6 +55,7 @@ function readCharacter(literal: string, at: number, quote: string): Character | 
 
 	if (first !== "\\") {
 		const code = literal.codePointAt(at) ?? 0;
+		// This range of lone surrogates stands for bytes that are not valid UTF-8 (see bytes.ts).
 		const isByte = code >= 0xdc80 && code <= 0xdcff;
 		return isByte
 			? { code: bytesOfText(first)[0] ?? 0, next: at + 1, isByte }
@@ -57,17 +65,23 @@ function readCharacter(literal: string, at: number, quote: string): Character | 
 	const letter = literal[at + 1] ?? "";
 	const simple = letter === quote ? quote.charCodeAt(0) : escapes.get(letter);
 	if (simple !== undefined) return { code: simple, next: at + 2, isByte: false };
-	if (letter === "x") return readDigits(literal, at + 2, 2, 16, true);
-	if (letter === "u") return readDigits(literal, at + 2, 4, 16, false);
-	if (letter === "U") return readDigits(literal, at + 2, 8, 16, false);
-	return readDigits(literal, at + 1, 3, 8, true);
+
+	const asByte = true;
+	const asCodePoint = false;
+	if (letter === "x") return readDigits(literal, at + 2, 2, 16, asByte);
+	if (letter === "u") return readDigits(literal, at + 2, 4, 16, asCodePoint);
+	if (letter === "U") return readDigits(literal, at + 2, 8, 16, asCodePoint);
+	return readDigits(literal, at + 1, 3, 8, asByte);
 }
 
+/** Reads the `count` digits of a numeric escape, which stand for a byte or for a code point. */
 function readDigits(literal: string, at: number, count: number, radix: 8 | 16, isByte: boolean): Character | undefined {
 	const digits = literal.slice(at, at + count);
-	if (digits.length < count || !(radix === 8 ? /^[0-7]+$/ : /^[0-9a-fA-F]+$/).test(digits)) return undefined;
+	const digitsPattern = radix === 8 ? /^[0-7]+$/ : /^[0-9a-fA-F]+$/;
+	if (digits.length < count || !digitsPattern.test(digits)) return undefined;
 
 	const code = Number.parseInt(digits, radix);
-	const valid = isByte ? code <= 0xff : code <= 0x10ffff && !(code >= 0xd800 && code <= 0xdfff);
-	return valid ? { code, next: at + count, isByte: isByte && code >= 0x80 } : undefined;
+	const isSurrogate = code >= 0xd800 && code <= 0xdfff;
+	const isValid = isByte ? code <= 0xff : code <= 0x10ffff && !isSurrogate;
+	return isValid ? { code, next: at + count, isByte: isByte && code >= 0x80 } : undefined;
 }

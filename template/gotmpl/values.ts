@@ -26,8 +26,7 @@
  * | map | `Map` from raw keys, or a plain object, to raw elements |
  * | struct | plain object with the fields (a missing one is the zero value) |
  * | pointer | raw data of its target |
- * | func | JavaScript function from raw arguments to a raw result; for an iterator a function that returns an iterable
- * |
+ * | func | JavaScript function from raw arguments to a raw result; an iterator returns an iterable |
  * | chan | iterable of raw elements |
  * | interface | any value of this table (`GoValue`) |
  *
@@ -147,7 +146,7 @@ export function normalizeInteger(value: number | bigint): number | bigint {
 	return value >= Number.MIN_SAFE_INTEGER && value <= Number.MAX_SAFE_INTEGER ? Number(value) : value;
 }
 
-/** Creates an `int`. Safe integers need no constructor. */
+/** Creates an `int`. A safe integer is already an `int`, so this is only needed for bigints. */
 export function goInt(value: number | bigint): GoValue {
 	return normalizeInteger(value);
 }
@@ -158,7 +157,7 @@ export function goInteger(type: GoType, value: number | bigint): GoValue {
 	return goValue(type, normalizeInteger(value));
 }
 
-/** Creates a `float64`. Only whole numbers need this constructor, because a plain `1` is an int. */
+/** Creates a `float64`. A value without a fraction is wrapped in a `Typed`, because a plain `1` would be an int. */
 export function goFloat(value: number): GoValue {
 	return Number.isSafeInteger(value) ? new Typed(float64Type, value) : value;
 }

@@ -2,24 +2,26 @@
 import { type GoValue, kindOf, plainText, Typed } from "../../gotmpl/index.ts";
 import { numberValue, sliceElements, sortedMapEntries, stringValue, structTypeOf, typeName } from "../values.ts";
 
-/** Implements `strval`: returns a string unchanged, and formats other values with `%v`. */
+/** Implements sprig's `strval`: returns a string unchanged, and formats other values with `%v`. */
 export function textValue(value: GoValue): string {
 	return stringValue(value) ?? plainText(value);
 }
 
-/** Implements `toInt64`: converts numbers, booleans and numeric strings. Everything else becomes 0. */
+/** Implements sprig's `toInt64`: converts numbers, booleans and numeric strings. Everything else becomes 0. */
 export function int64Value(value: GoValue): bigint {
 	const number = numberValue(value);
 	if (number !== undefined) {
 		if (typeof number === "bigint") return BigInt.asIntN(64, number);
-		// A float that does not fit in an int64 becomes the same value as in Go.
+		// As in Go, a float that does not fit in an int64 becomes the smallest int64.
 		return Math.abs(number) < 2 ** 63 ? BigInt(Math.trunc(number)) : -(2n ** 63n);
 	}
 
 	if (value === true) return 1n;
+	// Accepts decimal, hexadecimal, octal and binary integers, with an optional zero fraction such as ".0".
 	const text = stringValue(value)?.replace(/\.0*$/, "");
 	if (text === undefined || !/^[+-]?(?:0[xX][0-9a-fA-F]+|0[oO]?[0-7]*|0[bB][01]+|[1-9]\d*)$/.test(text)) return 0n;
 
+	// In Go, a leading zero means octal, which JavaScript writes as "0o".
 	const digits = text.replace(/^[+-]/, "").replace(/^0(?=[0-7])/, "0o");
 	const magnitude = BigInt(digits === "" ? 0 : digits);
 	return BigInt.asIntN(64, text.startsWith("-") ? -magnitude : magnitude);
@@ -30,7 +32,7 @@ export function countValue(value: GoValue): number {
 	return Number(int64Value(value));
 }
 
-/** Implements `toFloat64`. */
+/** Implements sprig's `toFloat64`: converts numbers, booleans and numeric strings. Everything else becomes 0. */
 export function floatValue(value: GoValue): number {
 	const number = numberValue(value);
 	if (number !== undefined) return Number(number);
@@ -40,7 +42,7 @@ export function floatValue(value: GoValue): number {
 	return Number.isNaN(parsed) ? 0 : parsed;
 }
 
-/** Returns the elements of a list. For any other value, it throws an error that names the operation `what`. */
+/** Returns the elements of a list. For any other value, it throws an error that names the `operation`. */
 export function listValue(value: GoValue, what: string): GoValue[] {
 	const elements = sliceElements(value);
 	if (elements === undefined) throw new Error(`Cannot ${what} on type ${kindText(value)}`);
@@ -87,23 +89,21 @@ export function kindText(value: GoValue): string {
 export function deepEqual(a: GoValue, b: GoValue): boolean {
 	if (typeName(a) !== typeName(b)) return false;
 
-	const lists = [sliceElements(a), sliceElements(b)] as const;
-	if (lists[0] !== undefined && lists[1] !== undefined) {
-		const other = lists[1];
-		return lists[0].length === other.length && lists[0].every((item, at) => deepEqual(item, other[at]));
+	const [listA, listB] = [sliceElements(a), sliceElements(b)];
+	if (listA !== undefined && listB !== undefined) {
+		return listA.length === listB.length && listA.every((item, at) => deepEqual(item, listB[at]));
 	}
 
-	const maps = [sortedMapEntries(a), sortedMapEntries(b)] as const;
-	if (maps[0] !== undefined && maps[1] !== undefined) {
-		const other = maps[1];
+	const [entriesA, entriesB] = [sortedMapEntries(a), sortedMapEntries(b)];
+	if (entriesA !== undefined && entriesB !== undefined) {
 		return (
-			maps[0].length === other.length &&
-			maps[0].every(([key, item], at) => deepEqual(key, other[at]?.[0]) && deepEqual(item, other[at]?.[1]))
+			entriesA.length === entriesB.length &&
+			entriesA.every(([key, item], at) => deepEqual(key, entriesB[at]?.[0]) && deepEqual(item, entriesB[at]?.[1]))
 		);
 	}
 
-	const numbers = [numberValue(a), numberValue(b)] as const;
+	const [numberA, numberB] = [numberValue(a), numberValue(b)];
 	// biome-ignore lint/suspicious/noDoubleEquals: 1n == 1
-	if (numbers[0] !== undefined && numbers[1] !== undefined) return numbers[0] == numbers[1];
+	if (numberA !== undefined && numberB !== undefined) return numberA == numberB;
 	return a === b || textValue(a) === textValue(b);
 }

@@ -19,6 +19,7 @@ export const sprigCryptoFunctions: FunctionFamily = {
 		if (text === "") return "";
 
 		const bytes = Buffer.from(text, "base64");
+		// The input must consist of the IV and at least one encrypted block.
 		if (bytes.length < 2 * blockBytes || bytes.length % blockBytes !== 0) {
 			throw new Error("the input was not produced by encryptAES: its length is not a multiple of 16 bytes");
 		}

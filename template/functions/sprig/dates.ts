@@ -86,12 +86,14 @@ function parseTimeOrThrow(layout: string, text: string): Time {
 	return { ms };
 }
 
+/** Converts a time, or a number of seconds since the epoch. Any other value counts as the current time. */
 function toEpochMs(value: GoValue, nowMs: number): number {
 	if (value instanceof Typed && value.type === timeType) return (value.raw as Time).ms;
 	const seconds = numberValue(value);
 	return seconds === undefined ? nowMs : Number(seconds) * 1000;
 }
 
+/** Converts a duration string, an int64 of nanoseconds, or a time (to its age). Any other value counts as 0. */
 function toDurationMs(value: GoValue, nowMs: number): number {
 	const text = stringValue(value);
 	if (text !== undefined) {

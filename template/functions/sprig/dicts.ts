@@ -8,7 +8,8 @@ import { isEmpty, textValue } from "./convert.ts";
 type Dict = Map<string, GoValue>;
 
 /**
- * Returns the template's own `Map`, so that a function can change it in place. Other values are converted to a `Map`.
+ * Returns the value itself if it is a JavaScript `Map`, so that a function can change it in place. Other values are
+ * copied into a new `Map`.
  */
 function asDict(value: ReadonlyMap<string, GoValue> | undefined): Dict {
 	return value instanceof Map ? value : (textMap(value as unknown as GoValue) ?? new Map());
@@ -100,6 +101,7 @@ export const sprigDictFunctions: FunctionFamily = {
 		filterKeys(asDict(dict), (key) => !keys.includes(key)),
 	),
 
+	// Follows a path of keys through nested dicts. The arguments are `KEY... DEFAULT DICT`.
 	dig: goFunc("func(...any) (any, error)", (...path: GoValue[]) => {
 		if (path.length < 3) throw new Error("dig needs at least three arguments");
 

@@ -1,4 +1,7 @@
-/** The "hermetic" functions of sprig 3.3 (FUNCTIONS.md "Sprig"), which templates call with the prefix `sprig_`. */
+/**
+ * The functions of the Go library sprig 3.3 (FUNCTIONS.md "Sprig"), which templates call with the prefix `sprig_`. Only
+ * sprig's "hermetic" set is included, which leaves out functions such as `env` and `now`.
+ */
 import type { FunctionContext, FunctionFamily } from "../context.ts";
 import { sprigCertificateFunctions } from "./certificates.ts";
 import { sprigCryptoFunctions } from "./crypto.ts";

@@ -14,6 +14,7 @@ function withMustVariant(name: string, signature: string, call: (...raw: never[]
 	return { [name]: goFunction, [`must${name[0]?.toUpperCase()}${name.slice(1)}`]: goFunction };
 }
 
+/** Returns a function that picks one element of a list. `name` is used in the error for a value that is not a list. */
 const elementPicker = (what: string, pick: (list: List) => GoValue | undefined) => (list: GoValue) =>
 	asAny(pick(listValue(list, `find ${what}`)));
 

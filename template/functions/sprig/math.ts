@@ -10,9 +10,11 @@ const wrapInt64 = (value: bigint) => {
 	return Number.isSafeInteger(Number(wrapped)) ? Number(wrapped) : wrapped;
 };
 
+/** Returns a template function that converts its arguments to int64 and combines them from left to right. */
 const fold = (signature: string, combine: (a: bigint, b: bigint) => bigint) =>
 	goFunc(signature, (...values: GoValue[]) => wrapInt64(values.map(int64Value).reduce(combine)));
 
+/** Like `fold`, but for floats. */
 const foldFloat = (signature: string, combine: (a: number, b: number) => number) =>
 	goFunc(signature, (...values: GoValue[]) => roundDecimal(values.map(floatValue).reduce((a, b) => combine(a, b))));
 
@@ -96,7 +98,10 @@ function numberRange(start: number, stop: number, step: number): number[] {
 	return numbers;
 }
 
-/** Returns the numbers that the `seq` program prints for `to`, `from to` or `from step to`, including the end. */
+/**
+ * Returns the numbers that the Unix `seq` command prints for the arguments `TO`, `FROM TO` or `FROM STEP TO`. The end
+ * is included.
+ */
 function sequence(bounds: readonly number[]): number[] {
 	const [first = 0, second = 0, third = 0] = bounds.map(countValue);
 	const upTo = (from: number, to: number, step: number) => numberRange(from, to + Math.sign(step), step);

@@ -35,7 +35,10 @@ function bcrypt(password: string): string {
 	return hashPassword(password, bcryptRounds).replace(/^\$2b\$/, "$2a$");
 }
 
-/** Templates of the Master Password algorithm, version 3, in which each letter represents a class of characters. */
+/**
+ * The password patterns of the Master Password algorithm, version 3, by kind of password. Each letter of a pattern
+ * stands for one character from the class with that name in `characterClasses`.
+ */
 const patterns: Readonly<Record<string, readonly string[]>> = {
 	maximum: ["anoxxxxxxxxxxxxxxxxx", "axxxxxxxxxxxxxxxxxno"],
 	long: [
@@ -75,6 +78,7 @@ function derivePassword(counter: number, kind: string, password: string, user: s
 	const message = Buffer.concat([Buffer.from(scope), lengthPrefixed(site), encodeUint32(counter)]);
 	const seed = createHmac("sha256", key).update(message).digest();
 
+	// The first byte of the seed selects the pattern, and each following byte selects one character.
 	const pattern = choices[(seed[0] ?? 0) % choices.length] ?? "";
 	return [...pattern]
 		.map((classLetter, position) => {

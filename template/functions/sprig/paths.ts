@@ -2,12 +2,16 @@ import { posix } from "node:path";
 import { goFunc } from "../../gotmpl/index.ts";
 import type { FunctionFamily } from "../context.ts";
 
+/** Implements Go's `path.Clean`. Unlike `posix.normalize`, it also removes a trailing slash, except from the root. */
+const cleanPath = (name: string) => posix.normalize(name).replace(/(.)\/$/, "$1");
+
 const path = {
 	base: goFunc("func(string) string", (name: string) => (name === "" ? "." : posix.basename(name) || "/")),
-	dir: goFunc("func(string) string", (name: string) =>
-		name === "" ? "." : posix.normalize(name.slice(0, name.lastIndexOf("/") + 1) || ".").replace(/(.)\/$/, "$1"),
-	),
-	clean: goFunc("func(string) string", (name: string) => posix.normalize(name).replace(/(.)\/$/, "$1")),
+	dir: goFunc("func(string) string", (name: string) => {
+		const upToLastSlash = name.slice(0, name.lastIndexOf("/") + 1);
+		return upToLastSlash === "" ? "." : cleanPath(upToLastSlash);
+	}),
+	clean: goFunc("func(string) string", cleanPath),
 	ext: goFunc("func(string) string", (name: string) => /\.[^./]*$/.exec(name)?.[0] ?? ""),
 	isAbs: goFunc("func(string) bool", (name: string) => name.startsWith("/")),
 };

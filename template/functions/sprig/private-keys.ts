@@ -47,8 +47,10 @@ export function parsePrivateKeyPem(pem: string): KeyObject {
 
 /** Encodes a private key as PEM, in the usual format for its key type. */
 export function exportPrivateKeyPem(key: KeyObject): string {
-	const { asymmetricKeyType } = key;
-	const type = asymmetricKeyType === "rsa" ? "pkcs1" : asymmetricKeyType === "ec" ? "sec1" : "pkcs8";
+	let type = "pkcs8";
+	if (key.asymmetricKeyType === "rsa") type = "pkcs1";
+	if (key.asymmetricKeyType === "ec") type = "sec1";
+
 	return String(key.export({ type, format: "pem" } as KeyExportOptions<"pem">));
 }
 

@@ -36,7 +36,10 @@ function orNil<T>(list: readonly T[]): readonly T[] | undefined {
 	return list.length === 0 ? undefined : list;
 }
 
-/** Functions for regular expressions. In their arguments, the input comes before the replacement. */
+/**
+ * Sprig's functions for regular expressions. Unlike in consul-template's `regexReplaceAll`, the input comes before the
+ * replacement.
+ */
 export const sprigRegexFunctions: FunctionFamily = {
 	regexMatch: goFunc("func(string, string) bool", (expression: string, text: string) => {
 		try {

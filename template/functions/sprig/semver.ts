@@ -4,7 +4,9 @@ import type { FunctionFamily } from "../context.ts";
 /** A version in the format of Semantic Versioning 2.0.0; missing minor and patch numbers are 0. */
 interface Version {
 	readonly numbers: readonly [number, number, number];
-	/** How many of the three numbers were specified. */
+	/**
+	 * How many of the three numbers the text contained: 2 for `1.4`. In a constraint, the missing ones act as wildcards.
+	 */
 	readonly written: number;
 	readonly prerelease: string;
 	readonly metadata: string;
@@ -43,7 +45,7 @@ function parseVersion(text: string): Version {
 	const [, major, minor, patch, prerelease = "", metadata = ""] = match;
 	return {
 		numbers: [Number(major), Number(minor ?? 0), Number(patch ?? 0)],
-		written: patch === undefined ? (minor === undefined ? 1 : 2) : 3,
+		written: [major, minor, patch].filter((number) => number !== undefined).length,
 		prerelease,
 		metadata,
 		original: text,
@@ -72,9 +74,11 @@ function comparePrereleases(a: readonly string[], b: readonly string[]): number 
 		if (right === undefined) return 1;
 		if (left === right) continue;
 
-		const numeric = [/^\d+$/.test(left), /^\d+$/.test(right)] as const;
-		if (numeric[0] && numeric[1]) return Number(left) - Number(right);
-		if (numeric[0] !== numeric[1]) return numeric[0] ? -1 : 1;
+		// Numeric identifiers are compared as numbers, and come before all others.
+		const isLeftNumeric = /^\d+$/.test(left);
+		const isRightNumeric = /^\d+$/.test(right);
+		if (isLeftNumeric && isRightNumeric) return Number(left) - Number(right);
+		if (isLeftNumeric !== isRightNumeric) return isLeftNumeric ? -1 : 1;
 		return left < right ? -1 : 1;
 	}
 	return 0;
@@ -88,6 +92,7 @@ function satisfies(version: Version, constraint: string): boolean {
 	return constraint.split("||").some((alternative) => {
 		const range = /^\s*(\S+)\s+-\s+(\S+)\s*$/.exec(alternative);
 		const text = range === null ? alternative : `>=${range[1]} <=${range[2]}`;
+		// Spaces separate the parts, so any between an operator and its version are removed first.
 		const parts = text
 			.replace(/(?<![<>=!~^])([<>=!~^]+)\s+/g, "$1")
 			.split(/[\s,]+/)
@@ -98,6 +103,10 @@ function satisfies(version: Version, constraint: string): boolean {
 	});
 }
 
+/**
+ * Returns whether a version satisfies one comparison, such as `>=1.2`. The complete `constraint` is only used in
+ * errors.
+ */
 function satisfiesPart(version: Version, part: string, constraint: string): boolean {
 	const match = /^(==|!=|>=|=>|<=|=<|~>|=|>|<|~|\^)?v?(.*)$/.exec(part);
 	const operator = match?.[1] ?? "";
@@ -119,9 +128,12 @@ function satisfiesPart(version: Version, part: string, constraint: string): bool
 	const order = compareVersions(version, wanted);
 	const matchesFirst = (count: number) =>
 		wanted.numbers.slice(0, count).every((number, at) => version.numbers[at] === number);
+	// A partial version such as `1.2` stands for all versions from 1.2.0 up to, but not including, 1.3.0.
+	const isPartial = wanted.written < 3;
+
 	switch (operator) {
 		case ">":
-			return wanted.written < 3 ? order > 0 && !matchesFirst(wanted.written) : order > 0;
+			return isPartial ? order > 0 && !matchesFirst(wanted.written) : order > 0;
 		case "<":
 			return order < 0;
 		case ">=":
@@ -129,16 +141,16 @@ function satisfiesPart(version: Version, part: string, constraint: string): bool
 			return order >= 0;
 		case "<=":
 		case "=<":
-			return order <= 0 || (wanted.written < 3 && matchesFirst(wanted.written));
+			return order <= 0 || (isPartial && matchesFirst(wanted.written));
 		case "!=":
-			return wanted.written < 3 ? !matchesFirst(wanted.written) : order !== 0;
+			return isPartial ? !matchesFirst(wanted.written) : order !== 0;
 		case "~":
 		case "~>":
 			return order >= 0 && matchesFirst(Math.min(2, wanted.written));
 		case "^":
 			return order >= 0 && matchesFirst(caretDigits(wanted));
-		default: // =, == or none
-			return wanted.written < 3 ? order >= 0 && matchesFirst(wanted.written) : order === 0;
+		default: // =, == or no operator
+			return isPartial ? order >= 0 && matchesFirst(wanted.written) : order === 0;
 	}
 }
 

@@ -12,7 +12,10 @@ import { wrapText } from "./wrap.ts";
 const unarySignature = "func(string) string";
 const binarySignature = "func(string, string) string";
 
-/** Functions for strings. */
+/** The second argument of `jsonString`: `quote` leaves `<`, `>` and `&` as they are. */
+const withoutHtmlEscapes = false;
+
+/** Sprig's functions for strings. They reproduce its edge cases, and count in bytes where it does. */
 export const stringFunctions: FunctionFamily = {
 	hello: goFunc("func() string", () => "Hello!"),
 	upper: goFunc(unarySignature, (text: string) => mapRunes(text, (rune) => rune.toUpperCase())),
@@ -54,6 +57,8 @@ export const stringFunctions: FunctionFamily = {
 		if (count < 0) return bytes.length + count > 0 ? textOfBytes(bytes.subarray(bytes.length + count)) : text;
 		return bytes.length > count ? textOfBytes(bytes.subarray(0, count)) : text;
 	}),
+	// The text is returned unchanged if the width leaves no room for a character next to the "...". That takes a width of
+	// 4 if one end is cut off, and 7 if both are.
 	abbrev: goFunc("func(int, string) string", (width: number, text: string) =>
 		width < 4 ? text : abbreviate(text, 0, width),
 	),
@@ -61,10 +66,14 @@ export const stringFunctions: FunctionFamily = {
 		right < 4 || (left > 0 && right < 7) ? text : abbreviate(text, left, right),
 	),
 
-	wrap: goFunc("func(int, string) string", (width: number, text: string) => wrapText(text, width, "\n", false)),
-	wrapWith: goFunc("func(int, string, string) string", (width: number, newline: string, text: string) =>
-		wrapText(text, width, newline === "" ? "\n" : newline, true),
-	),
+	wrap: goFunc("func(int, string) string", (width: number, text: string) => {
+		const cutWords = false;
+		return wrapText(text, width, "\n", cutWords);
+	}),
+	wrapWith: goFunc("func(int, string, string) string", (width: number, newline: string, text: string) => {
+		const cutWords = true;
+		return wrapText(text, width, newline === "" ? "\n" : newline, cutWords);
+	}),
 	indent: goFunc("func(int, string) string", (spaces: number, text: string) => indentLines(spaces, text)),
 	nindent: goFunc("func(int, string) string", (spaces: number, text: string) => `\n${indentLines(spaces, text)}`),
 	plural: goFunc("func(string, string, int) string", (one: string, many: string, count: number) =>
@@ -73,7 +82,7 @@ export const stringFunctions: FunctionFamily = {
 
 	quote: goFunc("func(...any) string", (...values: GoValue[]) =>
 		withoutNils(values)
-			.map((value) => jsonString(textValue(value), false))
+			.map((value) => jsonString(textValue(value), withoutHtmlEscapes))
 			.join(" "),
 	),
 	squote: goFunc("func(...any) string", (...values: GoValue[]) =>
@@ -95,9 +104,12 @@ export const stringFunctions: FunctionFamily = {
 	),
 	splitn: goFunc("func(string, int, string) map[string]string", (separator: string, count: number, text: string) => {
 		const parts = splitText(text, separator);
-		const kept = count < 0 ? parts : parts.slice(0, Math.max(0, count - 1));
+		if (count < 0) return toNumberedMap(parts);
+
+		// There are at most `count` parts, and the last one holds the rest of the text.
+		const leading = parts.slice(0, Math.max(0, count - 1));
 		const rest = count > 0 && parts.length >= count ? [parts.slice(count - 1).join(separator)] : [];
-		return toNumberedMap(count < 0 ? parts : [...kept, ...rest]);
+		return toNumberedMap([...leading, ...rest]);
 	}),
 
 	b64enc: goFunc(unarySignature, base64),
@@ -115,9 +127,15 @@ function withoutNils(values: readonly GoValue[]): readonly GoValue[] {
 	return values.filter((value) => value !== null && value !== undefined);
 }
 
+/**
+ * Returns a range of bytes, as sprig's `substr` does. A negative `start` means the beginning. Otherwise, an `end` that
+ * is out of range means the end of the text.
+ */
 function substring(text: string, start: number, end: number): string {
 	const bytes = bytesOfText(text);
-	const [from, to] = start < 0 ? [0, end] : [start, end < 0 || end > bytes.length ? bytes.length : end];
+	const clampedEnd = end < 0 || end > bytes.length ? bytes.length : end;
+	const [from, to] = start < 0 ? [0, end] : [start, clampedEnd];
+
 	if (to > bytes.length) throw outOfRange(`:${to}] with length ${bytes.length}`);
 	if (from > to) throw outOfRange(start < 0 ? `:${to}]` : `${from}:${to}]`);
 	return textOfBytes(bytes.subarray(from, to));
@@ -133,8 +151,8 @@ function checkRepeatCount(count: number): number {
 }
 
 /**
- * Implements `AbbreviateFull` from goutils: returns a part of the string that contains `offset`, with `...` at each end
- * that was cut off.
+ * Implements `AbbreviateFull` from goutils, a library that sprig uses: shortens the text to `width` characters that
+ * include the one at `offset`, with `...` at each end that was cut off.
  */
 function abbreviate(text: string, offset: number, width: number): string {
 	if (text.length <= width) return text;
@@ -150,6 +168,7 @@ function indentLines(spaces: number, text: string): string {
 	return padding + text.replaceAll("\n", `\n${padding}`);
 }
 
+/** Returns the parts as a map with the keys `_0`, `_1` and so on. */
 function toNumberedMap(parts: readonly string[]): Map<string, string> {
 	return new Map(parts.map((part, at) => [`_${at}`, part]));
 }

@@ -7,18 +7,22 @@ import { textValue } from "./convert.ts";
 export const sprigUrlFunctions: FunctionFamily = {
 	urlParse: goFunc("func(string) (map[string]any, error)", (text: string) => {
 		if (/\p{Cc}/u.test(text)) throw urlParseError(text, "net/url: invalid control character in URL");
-		if (/^[^/?#]*:/.test(text) && !/^[a-zA-Z][a-zA-Z0-9+.-]*:/.test(text)) {
+		const hasColonInFirstSegment = /^[^/?#]*:/.test(text);
+		const hasValidScheme = /^[a-zA-Z][a-zA-Z0-9+.-]*:/.test(text);
+		if (hasColonInFirstSegment && !hasValidScheme) {
 			throw urlParseError(
 				text,
 				/^:/.test(text) ? "missing protocol scheme" : "first path segment in URL cannot contain colon",
 			);
 		}
 
+		// The syntax is [SCHEME:][//[USERINFO@]HOST]PATH[?QUERY][#FRAGMENT].
 		const parts =
 			/^(?:([a-zA-Z][a-zA-Z0-9+.-]*):)?(?:\/\/(?:([^@/?#]*)@)?([^/?#]*))?([^?#]*)(?:\?([^#]*))?(?:#(.*))?$/s.exec(text);
 		if (parts === null) throw new Error(`unable to parse url: ${JSON.stringify(text)}`);
 
 		const [, scheme = "", userinfo = "", host = "", path = "", query = "", fragment = ""] = parts;
+		// In an opaque URL such as mailto:user@example.com, the text after the scheme is not a path.
 		const isOpaque = scheme !== "" && !text.includes("//") && !path.startsWith("/");
 		return new Map<string, GoValue>([
 			["scheme", scheme.toLowerCase()],

@@ -1,6 +1,6 @@
 /**
- * Implements `WrapCustom` from goutils: breaks lines at spaces. A word that is longer than a line is split only if
- * `cutWords` is set.
+ * Implements `WrapCustom` from goutils, a library that sprig uses: breaks lines at spaces. A word that is longer than a
+ * line is split only if `cutWords` is set.
  */
 export function wrapText(text: string, width: number, newline: string, cutWords: boolean): string {
 	const limit = Math.max(1, width);

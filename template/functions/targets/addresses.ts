@@ -1,8 +1,12 @@
 import { isIP } from "node:net";
 
 /**
- * The kind of address that a target can connect to. `resolved` is for a target that accepts host names but fails if one
- * does not resolve, so the names are resolved for it.
+ * The kind of address that a target (the program that reads the rendered file) can connect to:
+ * - `host`: an IP address or a host name.
+ * - `resolved`: the same, but host names are resolved before they are written, because the target fails if one does not
+ *   resolve.
+ * - `ip`: only IP addresses.
+ * - `ipv4`: only IPv4 addresses.
  */
 export type AddressKind = "host" | "resolved" | "ip" | "ipv4";
 

@@ -30,8 +30,8 @@ import { quotes } from "./quoting.ts";
 import { findTarget, rulesThatWarn } from "./targets.ts";
 
 /**
- * Returns a record type with additional string fields at the end. The type has no methods, so that loops over such
- * records can be cached.
+ * Returns a record type with additional string fields at the end. The type has no methods, because the output of a
+ * `range` loop is only cached for records without methods.
  */
 function extendType(type: StructType, ...names: readonly string[]): StructType {
 	const fields = [...type.fields.values()].map((field) => [field.name, field.type] as const);
@@ -48,8 +48,8 @@ const endpointType = structType("disco.Endpoint", { Address: stringType, Port: i
 type ExtendedRecord = Readonly<Record<string, unknown>>;
 
 /**
- * Returns a function that adds fields to a record. It returns the same object for the same data, so that a loop can
- * cache its output.
+ * Returns a function that adds fields to a record. It returns the same object for the same data, because a `range` loop
+ * only reuses its cached output for elements that are identical.
  */
 function createExtender(): (target: string, record: object, added: Readonly<Record<string, string>>) => ExtendedRecord {
 	/** The extended records, keyed by the original record. */
@@ -67,13 +67,20 @@ function createExtender(): (target: string, record: object, added: Readonly<Reco
 }
 
 /**
- * Returns `entriesFor` and `endpointFor`. They filter data down to what a target can parse, because other people write
- * that data and it cannot be trusted to be valid.
+ * Returns the template functions `entriesFor` and `endpointFor`. Both take the name of a target, which is the program
+ * or format that the rendered file is for, such as `haproxy` or `dotenv` (see targets.ts).
+ *
+ * Data in the catalog and the KV store is written by others, and one invalid entry can make a target reject the entire
+ * file. These functions therefore leave out what the target cannot parse, with a warning, and give the other entries
+ * names that are valid for it (`SafeName`).
  */
 export function entryFunctions(context: FunctionContext): FunctionFamily {
 	const extend = createExtender();
 
-	/** Adds a `SafeName` to each entry, and skips entries that the target cannot represent. */
+	/**
+	 * Adds a `SafeName` to each entry. An entry whose name is already taken is renamed or left out, depending on the
+	 * target. `describe` returns an entry's name, its description for warnings, and any other fields to add.
+	 */
 	function addSafeNames<Entry extends object>(
 		target: string,
 		rule: NameRule,
@@ -118,7 +125,8 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 			what: `service ${JSON.stringify(Name)}`,
 		}));
 
-		// A proxy that uses the first match must find "shop.api." before "shop.".
+		// Longer names come first, because a proxy that uses the first matching host prefix must find "shop.api." before
+		// "shop.".
 		if (findTarget(target).services === hostNames) entries.sort(compareByLabels);
 		return goValue(sliceOf(pointerTo(serviceType)), entries);
 	}
@@ -162,6 +170,7 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 		return goValue(sliceOf(pointerTo(instanceType)), entries);
 	}
 
+	// Returns whether the target's syntax can represent the value. If it cannot, this logs a warning.
 	function isWritable(target: string, key: string, value: string): boolean {
 		const { quote } = findTarget(target);
 		if (quote === undefined) return true;
@@ -181,6 +190,7 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 		list: readonly Pair[],
 	): GoValue {
 		const { keys, nests } = findTarget(target);
+		// In a nested format, a key cannot have both a value and other keys below it.
 		const dirs = nests === true ? new Set(list.flatMap(({ Key }) => parentDirs(Key))) : new Set();
 
 		const writable = list.filter(({ Key, Value }) => {
@@ -196,6 +206,8 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 		}));
 		if (nests !== true || type !== pairType) return goValue(sliceOf(pointerTo(type)), entries);
 
+		// For a nested format, the safe name replaces `Key` and the list keeps its original type, so that `byKey` and
+		// `explode` accept it.
 		const renamed = entries.map(({ SafeName, ...pair }) => ({ ...pair, Key: SafeName }));
 		return goValue(sliceOf(pointerTo(recordTypes["dependency.KeyPair"])), renamed);
 	}
@@ -213,6 +225,7 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 				case "*dependency.HealthService": {
 					const records = raw as readonly ServiceInstanceRecord[];
 					const needsLookup = address === "resolved" && records.some(({ Address }) => isIP(Address ?? "") === 0);
+					// The result cannot be cached if it also depends on DNS lookups or on the protection of routes.
 					const needsData = needsLookup || (serves === true && records.some(hasRoute));
 					return needsData
 						? instanceEntries(target, records)
@@ -248,14 +261,18 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 	};
 }
 
-/** Returns the records of a list and the name of their type. The name is `<nil>` for an empty, untyped list. */
+/**
+ * Returns the raw records of a list, and the name of their type as `elem`. The name is `<nil>` for an empty, untyped
+ * list, and `""` if the value is not a list.
+ */
 function inspectList(list: GoValue): { readonly elem: string; readonly raw: readonly object[] } {
 	const elements = list === null || list === undefined ? [] : sliceElements(list);
 	if (elements === undefined) return { elem: "", raw: [] };
 
 	const type = typeOf(list);
-	const elem = type?.kind === "slice" && type.elem.kind === "pointer" ? type.elem.text : typeName(elements[0]);
-	const raw = type?.kind === "slice" && type.elem.kind === "pointer" ? rawOf(list) : elements.map(rawOf);
+	const isPointerSlice = type?.kind === "slice" && type.elem.kind === "pointer";
+	const elem = isPointerSlice ? type.elem.text : typeName(elements[0]);
+	const raw = isPointerSlice ? rawOf(list) : elements.map(rawOf);
 	return { elem, raw: (raw ?? []) as readonly object[] };
 }
 
@@ -264,7 +281,10 @@ function parentDirs(key: string): readonly string[] {
 	return [...key.matchAll(/\//g)].map(({ index }) => key.slice(0, index));
 }
 
-/** Compares names label by label, ignoring case. A name comes before any name that is a prefix of it. */
+/**
+ * Compares names by their dot-separated labels, ignoring case. If one name is a prefix of the other, the longer one
+ * comes first.
+ */
 function compareByLabels(a: ExtendedRecord, b: ExtendedRecord): number {
 	const [left, right] = [a, b].map(({ SafeName }) => String(SafeName).toLowerCase().split("."));
 	for (const [at, label] of (left ?? []).entries()) {

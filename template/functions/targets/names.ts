@@ -1,6 +1,9 @@
 import { createHash } from "node:crypto";
 
-/** Describes which names a target accepts. */
+/**
+ * Describes which names a target (the program or format that a rendered file is for) accepts, and how to adapt other
+ * names.
+ */
 export interface NameRule {
 	/** Matches characters that must be replaced by `_`. */
 	readonly replaced: RegExp;
@@ -14,7 +17,10 @@ export interface NameRule {
 
 const lowerCase = (name: string) => name.toLowerCase();
 
-/** HAProxy rejects lines with more than 2,048 characters, and a line can contain a name several times. */
+/**
+ * The length limit for most names. HAProxy rejects lines with more than 2,048 characters, and a line can contain a name
+ * several times.
+ */
 const lengthMax = 128;
 
 /** Names of services in proxy configurations, where they are also used as the start of a host name. */
@@ -27,7 +33,7 @@ export const hostNames: NameRule = {
 /** Names of servers in a backend. */
 export const serverNames: NameRule = { replaced: /[^A-Za-z0-9_.:-]|^[.:-]/g, lengthMax };
 
-/** Names of labels: letters, digits and `_`. */
+/** Names of Prometheus labels: letters, digits and `_`. */
 export const labelNames: NameRule = { replaced: /[^A-Za-z0-9_]|^(?=[0-9])/g, lengthMax };
 
 /** Names of properties in a declaration for F5's AS3. */
@@ -51,7 +57,7 @@ export const iniNames: NameRule = {
 	lengthMax: 1_000,
 };
 
-/** Names that are written in quotes, so all characters are allowed. */
+/** Names that are written in quotes, so all characters are allowed. The pattern `(?!)` never matches. */
 export const anyNames: NameRule = { replaced: /(?!)/g, lengthMax: Number.POSITIVE_INFINITY };
 
 /**
@@ -60,7 +66,11 @@ export const anyNames: NameRule = { replaced: /(?!)/g, lengthMax: Number.POSITIV
 function safeName(rule: NameRule, name: string): string {
 	const replaced = (rule.prepare?.(name) ?? name).replace(rule.replaced, "_");
 	if (rule !== anyNames && !/[\p{L}\p{N}]/u.test(replaced)) return `n${shortHash(name)}`;
-	return replaced.length <= rule.lengthMax ? replaced : `${replaced.slice(0, rule.lengthMax - 9)}_${shortHash(name)}`;
+	if (replaced.length <= rule.lengthMax) return replaced;
+
+	// A truncated name ends in a hash of the original, so that names with the same beginning stay distinct.
+	const hashSuffix = `_${shortHash(name)}`;
+	return replaced.slice(0, rule.lengthMax - hashSuffix.length) + hashSuffix;
 }
 
 function shortHash(text: string): string {
@@ -89,6 +99,7 @@ export function uniqueNames(rule: NameRule, entries: readonly NameRequest[]): re
 	if (rule === anyNames) return entries.map(({ name }) => ({ safe: name, clashes: false }));
 
 	const preferred = entries.map(({ name }) => safeName(rule, name));
+	// Entries with a lower rank choose their names first.
 	const rank = (at: number) => {
 		const name = entries[at]?.name ?? "";
 		if (preferred[at] !== name) return 2;

@@ -12,13 +12,17 @@ function instanceProtection({ ServiceMeta, Tags }: Partial<ServiceInstanceRecord
 	return routeProtection(ServiceMeta ?? {}, Tags ?? []);
 }
 
+/** Returns whether the instance declares a route for disco's balancer. */
 export function hasRoute(instance: ServiceInstanceRecord): boolean {
 	return instanceProtection(instance).kind !== "none";
 }
 
 /**
- * Returns whether a proxy that is unaware of routes may serve an instance. If it may not, `onRefused` is called with
- * the reason, unless the data that decides this has not arrived yet.
+ * Returns whether a proxy that knows nothing about disco's routes may serve an instance. It may not if the instance's
+ * route is protected, because such a proxy would expose the instance without that protection.
+ *
+ * If the result is false, `onRejected` is called with the reason, unless the data that decides this has not arrived
+ * yet.
  */
 export function mayServe(
 	instance: ServiceInstanceRecord,
@@ -34,6 +38,7 @@ export function mayServe(
 		return false;
 	}
 
+	// The route has no protection of its own, but the default option set can protect all routes.
 	const byDefault = data(defaultProtectionDependency) as DefaultProtection | undefined;
 	if (byDefault === "protects") onRefused(`the default option set protects its route, ${remedy}`);
 	if (byDefault === "unknown") {

@@ -1,7 +1,10 @@
 import { bytesOfText, wellFormed } from "../../gotmpl/index.ts";
 import { jsonString } from "../json.ts";
 
-/** Quotes a string so that the target reads back exactly the same string. Throws if the target cannot represent it. */
+/**
+ * Quotes a string so that the target (the program or format that a rendered file is for) reads back exactly the same
+ * string. Throws if the target cannot represent it.
+ */
 export type Quote = (text: string) => string;
 
 /** Matches characters that some programs treat as the end of a line. */
@@ -21,6 +24,9 @@ function doubleQuoter(special: RegExp, letters: Readonly<Record<string, string>>
 /** An nginx variable that expands to a dollar sign. The configuration file must define it. */
 const nginxDollar = ["$", "{dollar}"].join("");
 
+/** The second argument of `jsonString`: `<`, `>` and `&` are left as they are. */
+const withoutHtmlEscapes = false;
+
 /** Quoting functions by target. Each is tested with the target's own program or parser. */
 export const quotes = {
 	/** An argument in HAProxy's configuration file. */
@@ -33,7 +39,7 @@ export const quotes = {
 	/** A value in an INI file: one line without quotes, because most programs would keep the quotes. */
 	ini: (text) => requireUtf8(text).replaceAll("\0", "").replace(lineBreaks, " ").trim(),
 	yaml: quoteYaml,
-	json: (text) => jsonString(text, false),
+	json: (text) => jsonString(text, withoutHtmlEscapes),
 	/** A word in a shell command; systemd's `EnvironmentFile` has the same syntax. */
 	shell: doubleQuoter(/["\\$`]/g),
 	/** A value in a systemd unit file, for example after `Environment=`. */
@@ -41,7 +47,7 @@ export const quotes = {
 		doubleQuoter(/["\\\n\r\t]/g, { "\n": "n", "\r": "r", "\t": "t" })(text)
 			.replaceAll("%", "%%")
 			.replace(/\p{Cc}/gu, (character) => `\\x${character.charCodeAt(0).toString(16).padStart(2, "0")}`),
-	dotenv,
+	dotenv: quoteDotenv,
 	/** A value in a Docker Compose env file. */
 	compose: (text) => doubleQuoter(/["\\$\n\r\t]/g, { "\n": "n", "\r": "r", "\t": "t" })(requireUtf8(text)),
 	docker: formatDockerValue,
@@ -65,7 +71,7 @@ export function findQuoteFunction(target: string): Quote {
  * escaped.
  */
 function quoteYaml(text: string): string {
-	return jsonString(text, false).replace(
+	return jsonString(text, withoutHtmlEscapes).replace(
 		/[\p{Cc}\ufeff\ufffe\uffff]/gu,
 		(character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
 	);
@@ -75,11 +81,12 @@ function quoteYaml(text: string): string {
  * Quotes a value for Node's `--env-file` and the dotenv package. Neither supports escapes, so this picks a kind of
  * quote that the value does not contain.
  */
-function dotenv(text: string): string {
+function quoteDotenv(text: string): string {
 	const plain = requireUtf8(text).replaceAll("\0", "");
 	if (plain.includes("\r")) throw new Error("a value in an env file cannot contain a carriage return");
 
 	if (!plain.includes("'")) return `'${plain}'`;
+	// In double quotes, `\n` would be read as a newline.
 	if (!/"|\\n/.test(plain)) return `"${plain}"`;
 	if (!plain.includes("`")) return `\`${plain}\``;
 	throw new Error("a value in an env file cannot contain all three kinds of quotes");
@@ -105,10 +112,12 @@ function quoteTxtRecord(text: string): string {
 	const bytes = bytesOfText(text);
 	const strings: string[] = [];
 
+	// An empty value still needs one (empty) string.
 	for (let at = 0; at === 0 || at < bytes.length; at += 255) {
 		const characters = [...bytes.subarray(at, at + 255)].map((byte) => {
 			if (byte < 0x20 || byte > 0x7e) return `\\${String(byte).padStart(3, "0")}`;
-			return byte === 0x22 || byte === 0x5c ? `\\${String.fromCharCode(byte)}` : String.fromCharCode(byte);
+			const character = String.fromCharCode(byte);
+			return character === '"' || character === "\\" ? `\\${character}` : character;
 		});
 		strings.push(`"${characters.join("")}"`);
 	}

@@ -19,8 +19,8 @@ export interface Target {
 	readonly keys: NameRule;
 	readonly address: AddressKind;
 	/**
-	 * If set, a key whose name is already taken is skipped instead of renamed, because programs look for exactly these
-	 * names.
+	 * If set, an entry whose name is already taken is skipped instead of renamed, because programs look up entries by
+	 * their exact names.
 	 */
 	readonly omitsClashes?: true;
 	/** The quoting function for values. A key is skipped if this function rejects its value. */
@@ -30,7 +30,10 @@ export interface Target {
 	 * accept them.
 	 */
 	readonly nests?: true;
-	/** Set if the target lets clients reach the instances. Instances with protected routes are then skipped. */
+	/**
+	 * Set if the target forwards clients to the instances. Instances with protected routes are then skipped, because the
+	 * target cannot enforce the protection.
+	 */
 	readonly serves?: true;
 }
 
@@ -55,7 +58,10 @@ const targets: Readonly<Record<string, Target>> = {
 	yaml: document,
 };
 
-/** The rules for which each changed name is logged as a warning, because they rarely change a name. */
+/**
+ * The rules that log a warning whenever they change a name. They rarely do, so a change would come as a surprise; other
+ * rules change most names.
+ */
 export const rulesThatWarn: ReadonlySet<NameRule> = new Set([hostNames, serverNames, iniNames]);
 
 /** Returns the rules of a target; throws if the target is unknown. */

@@ -1,4 +1,7 @@
-/** The flags, width and precision between `%` and the verb. */
+/**
+ * The flags, width and precision of a printf directive, which stand between the `%` and the verb (the final letter):
+ * `%-8.2f`.
+ */
 export type Flags = {
 	/** Minimum width in characters. */
 	width: number | undefined;
@@ -36,7 +39,7 @@ export function newFlags(): Flags {
 /** The flags of a plain `%v`; frozen because they are shared. */
 export const plainFlags: Readonly<Flags> = Object.freeze(newFlags());
 
-/** Pads a string to the width, measured in characters. */
+/** Pads a string to the width, measured in characters. Padding on the left uses zeros if `padsWithZeros` is set. */
 export function pad(text: string, flags: Readonly<Flags>, zero = flags.zero): string {
 	if (flags.width === undefined) return text;
 	const missing = flags.width - characterCount(text);

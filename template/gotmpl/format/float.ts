@@ -17,7 +17,10 @@ export function formatFloat(value: number, verb: FloatVerb, precision: number | 
 	return sign + formatDecimal(magnitude, verb, precision);
 }
 
-/** The number 0.DIGITS * 10^point, without trailing zeros. `digits` is empty for 0. */
+/**
+ * A decimal number with the value 0.DIGITS * 10^point; for example, 12.5 is `{ digits: "125", point: 2 }`. `digits` has
+ * no trailing zeros, and is empty for 0.
+ */
 type Decimal = { readonly digits: string; readonly point: number };
 
 function formatDecimal(magnitude: number, verb: "e" | "f" | "g", precision: number | undefined): string {
@@ -40,9 +43,11 @@ function formatDecimal(magnitude: number, verb: "e" | "f" | "g", precision: numb
 	if (verb === "f") return formatFixed(roundDigits(allDigits, allDigits.point + precision), precision);
 	if (verb === "e") return formatExponential(roundDigits(allDigits, precision + 1), precision);
 
+	// For `g`, the precision counts significant digits.
 	const significantDigits = precision === 0 ? 1 : precision;
 	const decimal = roundDigits(allDigits, significantDigits);
 	const count = decimal.digits.length;
+	// As in strconv, exponential notation is used from this exponent on.
 	const limit = significantDigits > count && count >= decimal.point ? count : significantDigits;
 
 	const exponent = decimal.point - 1;
@@ -51,18 +56,19 @@ function formatDecimal(magnitude: number, verb: "e" | "f" | "g", precision: numb
 	return formatFixed(decimal, Math.max(count - decimal.point, 0));
 }
 
-function formatFixed(decimal: Decimal, fraction: number): string {
+function formatFixed(decimal: Decimal, fractionLength: number): string {
 	const { digits, point } = decimal;
-	const whole = point > 0 ? digits.slice(0, point).padEnd(point, "0") : "0";
-	if (fraction === 0) return whole;
-	const after = point > 0 ? digits.slice(point) : "0".repeat(-point) + digits;
-	return `${whole}.${after.slice(0, fraction).padEnd(fraction, "0")}`;
+	const integerPart = point > 0 ? digits.slice(0, point).padEnd(point, "0") : "0";
+	if (fractionLength === 0) return integerPart;
+
+	const fraction = point > 0 ? digits.slice(point) : "0".repeat(-point) + digits;
+	return `${integerPart}.${fraction.slice(0, fractionLength).padEnd(fractionLength, "0")}`;
 }
 
-function formatExponential(decimal: Decimal, fraction: number): string {
+function formatExponential(decimal: Decimal, fractionLength: number): string {
 	const { digits, point } = decimal;
-	const after = fraction > 0 ? `.${digits.slice(1).padEnd(fraction, "0")}` : "";
-	return `${digits[0] ?? "0"}${after}e${formatExponent(digits === "" ? 0 : point - 1)}`;
+	const fraction = fractionLength > 0 ? `.${digits.slice(1).padEnd(fractionLength, "0")}` : "";
+	return `${digits[0] ?? "0"}${fraction}e${formatExponent(digits === "" ? 0 : point - 1)}`;
 }
 
 function formatExponent(exponent: number): string {
@@ -80,6 +86,8 @@ function shortestDecimal(magnitude: number): Decimal {
 function exactDecimal(magnitude: number): Decimal {
 	const { mantissa, exponent } = decompose(magnitude);
 	if (mantissa === 0n) return { digits: "", point: 0 };
+
+	// Dividing by 2^n is the same as multiplying by 5^n and moving the decimal point n places to the left.
 	const allDigits = exponent >= 0 ? String(mantissa << BigInt(exponent)) : String(mantissa * 5n ** BigInt(-exponent));
 	return { digits: trimZeros(allDigits), point: exponent >= 0 ? allDigits.length : allDigits.length + exponent };
 }
@@ -92,10 +100,12 @@ function roundDigits(decimal: Decimal, count: number): Decimal {
 
 	const kept = digits.slice(0, count);
 	const rest = digits.slice(count);
+	// There are no trailing zeros, so `rest` is exactly half if it is "5", and more than half if it sorts after "5".
 	const roundsUp = rest > "5" || (rest === "5" && Number(kept.at(-1) ?? "0") % 2 === 1);
 	if (!roundsUp) return { digits: trimZeros(kept), point: trimZeros(kept) === "" ? 0 : point };
 
 	const next = String(BigInt(kept === "" ? "0" : kept) + 1n).padStart(count, "0");
+	// A carry, as from 99 to 100, adds a digit and moves the point.
 	return { digits: trimZeros(next), point: point + (next.length - count) };
 }
 
@@ -113,6 +123,7 @@ function decompose(magnitude: number): { readonly mantissa: bigint; readonly exp
 
 	const exponent = Number(bits >> 52n);
 	const fraction = bits & ((1n << 52n) - 1n);
+	// An exponent field of 0 marks a subnormal number, which has no implicit leading 1.
 	if (exponent === 0) return { mantissa: fraction, exponent: -1074 };
 	return { mantissa: fraction | (1n << 52n), exponent: exponent - 1075 };
 }
@@ -128,12 +139,13 @@ function formatHex(magnitude: number, precision: number | undefined): string {
 	let { mantissa, exponent } = decompose(magnitude);
 	if (mantissa === 0n) return `0x0${precision === undefined || precision === 0 ? "" : `.${"0".repeat(precision)}`}p+00`;
 
+	// Normalizes a subnormal number, so that the mantissa starts with a 1.
 	while (mantissa < 1n << 52n) {
 		mantissa <<= 1n;
 		exponent--;
 	}
 
-	// Thirteen hex digits follow the leading 1.
+	// Thirteen hex digits follow the leading 1. For a lower precision, the mantissa is rounded half to even.
 	if (precision !== undefined && precision < 13) {
 		const dropped = BigInt(4 * (13 - precision));
 		const half = 1n << (dropped - 1n);
@@ -141,6 +153,7 @@ function formatHex(magnitude: number, precision: number | undefined): string {
 		mantissa >>= dropped;
 		if (rest > half || (rest === half && mantissa % 2n === 1n)) mantissa++;
 		mantissa <<= dropped;
+		// Rounding up may have carried into a new leading bit.
 		if (mantissa >= 1n << 53n) {
 			mantissa >>= 1n;
 			exponent++;

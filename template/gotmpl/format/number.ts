@@ -2,6 +2,12 @@ import { type Flags, pad } from "./flags.ts";
 import { type FloatVerb, formatFloat } from "./float.ts";
 import { isPrintable, runeText } from "./quote.ts";
 
+/**
+ * The last argument of `pad`. An integer's leading zeros are already part of its digits, and `Inf` and `NaN` get none.
+ */
+const withoutZeros = false;
+
+/** The prefixes that the `#` flag adds, by verb. */
 const prefixes: Readonly<Record<string, string>> = { b: "0b", o: "0", x: "0x", X: "0X" };
 const radixes: Readonly<Record<string, number>> = { b: 2, o: 8, O: 8, d: 10, v: 10, x: 16, X: 16 };
 
@@ -11,21 +17,29 @@ const radixes: Readonly<Record<string, number>> = { b: 2, o: 8, O: 8, d: 10, v: 
  */
 export function formatInteger(value: number | bigint, verb: string, flags: Readonly<Flags>): string {
 	const negative = value < 0;
-	if (flags.precision === 0 && (value === 0 || value === 0n)) return pad("", flags, false);
+	// As in Go, 0 with a precision of 0 has no digits.
+	if (flags.precision === 0 && (value === 0 || value === 0n)) return pad("", flags, withoutZeros);
 
 	let digits = (negative ? -value : value).toString(radixes[verb] ?? 10);
 	if (verb === "X") digits = digits.toUpperCase();
 	digits = digits.padStart(minimumDigits(negative, flags), "0");
-	if (flags.sharp && !(verb === "o" && digits.startsWith("0"))) digits = (prefixes[verb] ?? "") + digits;
+	const hasOctalPrefix = verb === "o" && digits.startsWith("0");
+	if (flags.sharp && !hasOctalPrefix) digits = (prefixes[verb] ?? "") + digits;
 	if (verb === "O") digits = `0o${digits}`;
 
-	const sign = negative ? "-" : flags.plus ? "+" : flags.space ? " " : "";
-	return pad(sign + digits, flags, false);
+	return pad(formatSign(negative, flags) + digits, flags, withoutZeros);
+}
+
+function formatSign(negative: boolean, flags: Readonly<Flags>): string {
+	if (negative) return "-";
+	if (flags.plus) return "+";
+	return flags.space ? " " : "";
 }
 
 function minimumDigits(negative: boolean, flags: Readonly<Flags>): number {
 	if (flags.precision !== undefined) return flags.precision;
 	if (!flags.zero || flags.minus || flags.width === undefined) return 0;
+	// The sign takes up one character of the width.
 	return negative || flags.plus || flags.space ? flags.width - 1 : flags.width;
 }
 
@@ -40,7 +54,8 @@ export function formatUnicode(value: number | bigint, flags: Readonly<Flags>): s
 		.toUpperCase()
 		.padStart(Math.max(4, flags.precision ?? 4), "0");
 	const character = flags.sharp && code <= 0x10ffff ? runeText(code) : "";
-	return pad(`U+${digits}${character !== "" && isPrintable(character) ? ` '${character}'` : ""}`, flags, false);
+	const suffix = character !== "" && isPrintable(character) ? ` '${character}'` : "";
+	return pad(`U+${digits}${suffix}`, flags, withoutZeros);
 }
 
 /**
@@ -51,12 +66,14 @@ export function formatFloatVerb(value: number, verb: string, flags: Readonly<Fla
 	const precision = flags.precision ?? (form === "e" || form === "f" ? 6 : undefined);
 	let text = formatFloat(value, form, precision);
 	if (verb === "G" || verb === "E" || verb === "X") text = text.toUpperCase();
+
+	// From here on, the text always starts with a sign or a space. An unwanted "+" is removed again below.
 	if (!text.startsWith("-") && !text.startsWith("+")) text = `+${text}`;
 	if (flags.space && text.startsWith("+") && !flags.plus) text = ` ${text.slice(1)}`;
 
 	if (!Number.isFinite(value)) {
 		const isUnsignedNaN = Number.isNaN(value) && !flags.space && !flags.plus;
-		return pad(isUnsignedNaN ? text.slice(1) : restoreInfAndNaN(text), flags, false);
+		return pad(isUnsignedNaN ? text.slice(1) : restoreInfAndNaN(text), flags, withoutZeros);
 	}
 
 	if (flags.sharp && verb !== "b") text = withDecimalPoint(text, verb, flags.precision);
@@ -73,7 +90,10 @@ function restoreInfAndNaN(text: string): string {
 	return text.replace("INF", "Inf").replace("NAN", "NaN");
 }
 
-/** Implements `#`: always writes a decimal point, and `%g` keeps its zeros up to the precision (6 by default). */
+/**
+ * Implements the `#` flag for floats, which always writes a decimal point. With `%g`, it also pads the number with
+ * trailing zeros up to the precision (6 by default). `text` must start with a sign.
+ */
 function withDecimalPoint(text: string, verb: string, precision: number | undefined): string {
 	const hex = verb === "x" || verb === "X";
 	const [, number = "", exponent = ""] = (hex ? /^([^pP]*)(.*)$/ : /^([^eE]*)(.*)$/).exec(text) ?? [];
@@ -85,6 +105,7 @@ function withDecimalPoint(text: string, verb: string, precision: number | undefi
 
 	let result = number;
 	if (!number.includes(".")) {
+		// The digit of a lone 0 counts towards the precision, although it was stripped as a leading zero above.
 		if (body === "0") missingDigits--;
 		result += ".";
 	}

@@ -30,7 +30,7 @@ type State = {
 	at: number;
 	/** Index of the next value to use. */
 	argument: number;
-	/** Set after an explicit index: unused values are then not an error. */
+	/** Set once the format has used an explicit argument index such as `%[2]d`. Unused values are then not an error. */
 	reordered: boolean;
 	/** False if the directive's explicit argument index is invalid. */
 	isIndexValid: boolean;
@@ -43,7 +43,11 @@ function extraArguments(values: readonly GoValue[]): string {
 	return `%!(EXTRA ${texts.join(", ")})`;
 }
 
-/** Formats one directive; `state.at` is the position after its `%`. */
+/**
+ * Formats one directive; `state.at` is the position after its `%`. The syntax is `%[FLAGS][WIDTH][.PRECISION]VERB`. The
+ * width and the precision can be `*`, which takes them from an argument. An argument index such as `[2]` can precede
+ * each `*` and the verb, but not digits or the point.
+ */
 function formatDirective(state: State): string {
 	const { format, values } = state;
 	const flags = newFlags();
@@ -82,6 +86,7 @@ function formatArgument(state: State, verb: string, flags: Flags, values: readon
 	if (!state.isIndexValid) return `%!${verb}(BADINDEX)`;
 	if (state.argument >= values.length) return `%!${verb}(MISSING)`;
 
+	// With `%v`, the flags `#` and `+` choose a different format, and lose their usual meaning.
 	if (verb === "v") {
 		flags.sharpV = flags.sharp;
 		flags.sharp = false;
@@ -142,6 +147,7 @@ function readDigits(state: State): number | undefined {
 
 	const number = Number(state.format.slice(start, state.at));
 	if (number <= numberMax) return number;
+	// As in Go, a number that is too large consumes the rest of the format.
 	state.at = state.format.length;
 	return undefined;
 }
@@ -158,7 +164,10 @@ function takeWidth(state: State, flags: Flags): boolean {
 	return true;
 }
 
-/** Reads `.*`, which takes the precision from the next value. A negative precision is treated as not set. */
+/**
+ * Reads `.*`, which takes the precision from the next value. Returns false, and leaves the precision unset, if that
+ * value is negative or not a valid integer.
+ */
 function takePrecision(state: State, flags: Flags): boolean {
 	const precision = takeInteger(state);
 	if (precision === undefined || precision < 0) return false;
@@ -166,6 +175,7 @@ function takePrecision(state: State, flags: Flags): boolean {
 	return true;
 }
 
+/** Skips a `*` and returns the next value; undefined if it is missing, not an integer, or too large. */
 function takeInteger(state: State): number | undefined {
 	state.at++;
 	if (state.argument >= state.values.length) return undefined;

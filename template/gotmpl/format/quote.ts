@@ -13,7 +13,7 @@ const letters: ReadonlyMap<string, string> = new Map([
 	["\\", "\\\\"],
 ]);
 
-/** The characters that `quote` escapes, without and with `ascii`. */
+/** The characters that `quote` escapes. The second pattern applies if the output must be ASCII. */
 const needsEscape = /["\\]|[^ \p{L}\p{M}\p{N}\p{P}\p{S}]/gu;
 const needsEscapeInAscii = /["\\]|[^ -~]/gu;
 
@@ -49,8 +49,10 @@ export function runeText(code: number | bigint): string {
 export function canBackquote(text: string): boolean {
 	for (const character of text) {
 		const code = character.codePointAt(0) ?? 0;
-		if ((code < 0x20 && code !== 9) || code === 0x60 || code === 0x7f || code === 0xfeff) return false;
-		if (code >= 0xd800 && code <= 0xdfff) return false;
+		const isControl = (code < 0x20 && character !== "\t") || code === 0x7f;
+		const isByteOrderMark = code === 0xfeff;
+		const isSurrogate = code >= 0xd800 && code <= 0xdfff;
+		if (character === "`" || isControl || isByteOrderMark || isSurrogate) return false;
 	}
 	return true;
 }
@@ -61,6 +63,7 @@ function escapeCharacter(character: string, ascii: boolean): string {
 	if (letter !== undefined) return letter;
 	if (isPrintable(character) && (!ascii || code < 0x80)) return character;
 
+	// A byte that is not valid UTF-8 is stored as the code unit 0xDC00 + byte (see ../bytes.ts).
 	if (isEscapedByte(code)) return `\\x${hex(code - 0xdc00, 2)}`;
 	if (code < 0x20 || code === 0x7f) return `\\x${hex(code, 2)}`;
 	if (code >= 0xd800 && code <= 0xdfff) return "\\ufffd";
