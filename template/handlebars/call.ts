@@ -16,8 +16,8 @@ export function callFunction(name: string, call: GoFunction, args: readonly GoVa
 	const { type } = call;
 	const requiredCount = type.parameters.length - (type.variadic ? 1 : 0);
 	if (args.length < requiredCount || (!type.variadic && args.length > requiredCount)) {
-		const wanted = type.variadic ? `at least ${requiredCount}` : String(requiredCount);
-		throw new Error(`wrong number of args for ${name}: want ${wanted} got ${args.length}`);
+		const expectedCount = type.variadic ? `at least ${requiredCount}` : String(requiredCount);
+		throw new Error(`wrong number of args for ${name}: want ${expectedCount} got ${args.length}`);
 	}
 
 	const rawArguments = args.map((arg, position) => toRawArgument(arg, parameterType(type, position)));
@@ -25,14 +25,18 @@ export function callFunction(name: string, call: GoFunction, args: readonly GoVa
 	return goValue(type.result, result);
 }
 
+/**
+ * Returns the type of the parameter at `position`. All arguments beyond the last parameter are variadic and have its
+ * type.
+ */
 function parameterType(type: FuncType, position: number): GoType {
 	const last = type.parameters.length - 1;
 	return type.parameters[Math.min(position, last)] as GoType;
 }
 
 /**
- * Returns the raw argument for a parameter. If the type does not match, it tries the few conversions that plain data
- * needs.
+ * Unwraps a value into the JavaScript value that a function's implementation expects for a parameter. If the value has
+ * a different Go type than the parameter, tries to convert it.
  */
 function toRawArgument(value: GoValue, wanted: GoType): unknown {
 	if (wanted.kind === "interface") return value;
@@ -46,8 +50,8 @@ function toRawArgument(value: GoValue, wanted: GoType): unknown {
 }
 
 /**
- * Converts a value to another type, because Handlebars lacks Go's distinct number and list types. Returns undefined if
- * there is no sensible conversion.
+ * Converts a value to the parameter's type. This is needed because Handlebars has only one number type and one list
+ * type, whereas Go functions require specific ones. Returns undefined if there is no sensible conversion.
  */
 function convert(value: GoValue, wanted: GoType): unknown {
 	if (wanted.kind === "string") return stringValue(value);

@@ -3,6 +3,7 @@ import Handlebars from "handlebars";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { rejectDeepNesting } from "./nesting.ts";
 
+/** Called when a template reads the property `name` and `parent` does not have it. */
 type MissingListener = (parent: unknown, name: string) => void;
 
 /**
@@ -17,8 +18,9 @@ interface Specification {
 }
 
 /**
- * Compiles a template, which takes up to 15 ms per KiB. `name` identifies the template in errors. Error:
- * `TEMPLATE_PARSE`.
+ * Compiles a template, which takes up to 15 ms per KiB. `name` identifies the template in errors.
+ *
+ * Error: `TEMPLATE_PARSE`.
  */
 export function compile(
 	engine: typeof Handlebars,
@@ -28,8 +30,8 @@ export function compile(
 	onMissing: MissingListener,
 ): Handlebars.TemplateDelegate {
 	try {
-		// `engine.compile` would not report errors until the first rendering. Without `srcName`, `precompile` returns a
-		// string.
+		// We precompile and evaluate the code ourselves, because `engine.compile` would not report errors until the first
+		// rendering. The cast is safe, because `precompile` returns a string unless the `srcName` option is set.
 		const code = Handlebars.precompile(text, options) as unknown as string;
 		return engine.template(withMissingListener(runInThisContext(`(${code})`) as Specification, onMissing));
 	} catch (error) {
@@ -58,6 +60,7 @@ function withMissingListener(specification: Specification, onMissing: MissingLis
 	};
 }
 
+/** Converts a Handlebars parse error into a one-line error in the format of Go's template errors. */
 function parseError(name: string, error: unknown): DiscoError {
 	const message = errorMessage(error);
 	const line = errorLineNumber(error) ?? /line (\d+)/.exec(message)?.[1] ?? "0";
@@ -85,13 +88,15 @@ export function errorLineNumber(error: unknown): number | undefined {
 }
 
 /**
- * Returns the names used in `{{> name}}`, except for partials that the template defines inline. Error:
- * `TEMPLATE_PARSE`.
+ * Returns the names of the partials that a template includes with `{{> name}}` and that must be loaded from elsewhere.
+ * Partials that the template defines inline are omitted.
+ *
+ * Error: `TEMPLATE_PARSE`.
  */
 export function partialNames(name: string, text: string): readonly string[] {
 	rejectDeepNesting(name, text);
 
-	// Skip parsing if possible, because it takes most of the time of loading a template.
+	// Parsing accounts for most of a template's loading time, so skip it if the text includes no partial.
 	if (!/\{\{~?>/.test(text)) return [];
 
 	let program: hbs.AST.Program;
@@ -112,10 +117,12 @@ export function partialNames(name: string, text: string): readonly string[] {
 		enter(node, PartialStatement as (node: never) => void);
 	};
 
+	// A partial block (`{{#> name}}`) has fallback content, so its partial does not need to exist.
 	visitor.PartialBlockStatement = (node) => {
 		enter(node, PartialBlockStatement as (node: never) => void);
 	};
 
+	// `{{#*inline "name"}}` defines a partial within the template.
 	visitor.DecoratorBlock = (node) => {
 		const first = node.params[0];
 		if (first !== undefined && "value" in first) inline.add(String(first.value));

@@ -15,9 +15,12 @@ type Options = HelperOptions & {
 export class HelperError extends Error {}
 
 /**
- * Wraps each template function in a Handlebars helper. Used as a block, a helper acts like `each` for a list and like
- * `with` for other values. If a helper is called without arguments, a context field with the same name takes
- * precedence, so that data can have fields called `key` or `html`. The same applies to `@index` and `@key`.
+ * Wraps each template function in a Handlebars helper. Used as a block, a helper acts like `each` if it returns a list,
+ * and like `with` otherwise.
+ *
+ * If a helper is called without arguments, a context field with the same name takes precedence, so that data can have
+ * fields called `key` or `html`. For the same reason, `@index` and `@key` take precedence over the functions `index`
+ * and `key`.
  */
 export function functionHelpers(
 	functions: ReadonlyMap<string, GoFunction>,
@@ -55,7 +58,7 @@ function ownField(name: string, context: unknown, options: Options): { readonly 
 	return undefined;
 }
 
-/** Returns helpers for the methods that `scratch` has in Go templates. */
+/** Returns the helpers that correspond to the methods of `scratch`, the temporary key-value store of Go templates. */
 export function scratchHelpers(scratch: () => Map<string, GoValue>): Record<string, HelperDelegate> {
 	return {
 		scratchKey: (key: unknown) => scratch().has(String(key)),
@@ -81,15 +84,17 @@ export function logHelper(log: Logger, template: string): Record<string, HelperD
 	};
 }
 
-/** The loop budget of the rendering in progress. */
+/** Limits the total number of loop iterations in one rendering, so that a template cannot run for too long. */
 export interface LoopBudget {
 	/** Number of iterations that remain for all loops together. It is reset for each rendering. */
 	iterationsLeft: number;
 }
 
 /**
- * Returns the helpers `each` and `raw`. Our `each` differs from the built-in one in that it visits maps in Go's key
- * order. `raw` prints its block unchanged: `{{{{raw}}}} {{name}} {{{{/raw}}}}`. A field called `raw` takes precedence.
+ * Returns the helpers `each` and `raw`.
+ *
+ * Unlike the built-in `each`, ours visits maps in Go's key order. `raw` prints its block unchanged, as in
+ * `{{{{raw}}}} {{name}} {{{{/raw}}}}`, unless the context has a field called `raw`, which takes precedence.
  */
 export function blockHelpers(budget: LoopBudget): Record<string, HelperDelegate> {
 	return {
@@ -117,7 +122,7 @@ function renderEach(value: unknown, context: unknown, options: Options, budget: 
 	if (budget.iterationsLeft < 0)
 		throw new Error(`the template's loops run for more than ${iterationsMax} iterations in total`);
 
-	// All iterations share one frame, as in Handlebars' own `each`.
+	// All iterations reuse one object for the `@` variables (`@key`, `@index` and so on), as Handlebars' own `each` does.
 	const data = Object.assign(Object.create(null) as object, options.data, { _parent: options.data });
 	let text = "";
 	for (const [index, [key, item]] of items.entries()) {
@@ -135,12 +140,20 @@ function listItems(value: unknown): readonly Item[] {
 	return keysInOrder(value).map((key) => [key, (value as Readonly<Record<string, unknown>>)[key]]);
 }
 
+/**
+ * Renders a helper's block: once per element for a list, the `else` branch for an empty result, and otherwise once with
+ * the result as the context.
+ */
 function renderBlock(result: unknown, context: unknown, options: Options, budget: LoopBudget): string {
 	if (Array.isArray(result)) return renderEach(result, context, options, budget);
 	const empty = result === null || result === undefined || result === false || result === "" || result === 0;
 	return empty ? options.inverse(context) : options.fn(result, { data: options.data, blockParams: [result] });
 }
 
+/**
+ * Runs a helper and adds its position in the template to any error. An error from a nested helper already has a
+ * position and is left unchanged.
+ */
 function withErrorPosition<T>(name: string, options: Options, run: () => T): T {
 	try {
 		return run();

@@ -16,13 +16,13 @@ import { iterationsMax, recordFields, toPlainValue } from "./plain.ts";
 /** Handlebars' built-in helpers, which templates can use in addition to ours. */
 const builtInHelpers = ["if", "unless", "each", "with", "lookup", "log"];
 
-/** Template functions that are hidden by the built-in Handlebars helper with the same name. */
+/** The Go template functions that are not registered, because Handlebars has a built-in helper with the same name. */
 const shadowed = new Set(["with", "if"]);
 
 /**
- * Loads a Handlebars template with the functions of Go templates as helpers (HANDLEBARS.md).
+ * Loads a Handlebars template, with the functions of Go templates available as helpers (HANDLEBARS.md).
  *
- * Error: `TEMPLATE_PARSE` (`SOURCE: parse: template: :LINE: REASON`); executions fail with `TEMPLATE_EXECUTE`.
+ * Error: `TEMPLATE_PARSE` (`SOURCE: parse: template: :LINE: REASON`). Executions can fail with `TEMPLATE_EXECUTE`.
  */
 export async function loadHandlebarsTemplate(
 	name: string,
@@ -71,6 +71,7 @@ export async function loadHandlebarsTemplate(
 		knownHelpers: Object.fromEntries([...builtInHelpers, ...Object.keys(helpers)].map((known) => [known, true])),
 	};
 
+	// Warn once about each unknown field of a struct. A missing key in a map is normal, so it is not reported.
 	const reportedFields = new Set<string>();
 	const compiled = compile(engine, name, text, options, (parent, field) => {
 		const known = reportedFields.has(field) ? undefined : recordFields(parent);
@@ -80,7 +81,8 @@ export async function loadHandlebarsTemplate(
 		deps.log.warn(`${name}: the field ${field} does not exist and is rendered as empty; ${fieldAdvice(field, known)}`);
 	});
 
-	// Handlebars does not compile a partial, or report its errors, until it is first used, which may never happen.
+	// Partials are compiled lazily, so a partial that is never used costs nothing and its compile errors are not
+	// reported.
 	for (const [partial, source] of Object.entries(partials))
 		engine.registerPartial(partial, engine.compile(source, options));
 
@@ -97,6 +99,7 @@ export async function loadHandlebarsTemplate(
 	};
 }
 
+/** Runs a rendering and converts any error to `TEMPLATE_EXECUTE`. */
 function withExecutionErrors<T>(name: string, run: () => T): T {
 	try {
 		return run();
@@ -106,6 +109,7 @@ function withExecutionErrors<T>(name: string, run: () => T): T {
 			throw new DiscoError("TEMPLATE_EXECUTE", `${name}: execute: template: ${reason}`, { cause: error });
 		}
 
+		// The message of a `HelperError` already starts with the position.
 		const position = error instanceof HelperError ? "" : `:${errorLineNumber(error) ?? 0}: `;
 		throw new DiscoError("TEMPLATE_EXECUTE", `${name}: execute: template: ${position}${errorMessage(error)}`, {
 			cause: error,

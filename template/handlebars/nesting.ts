@@ -1,11 +1,18 @@
 import { DiscoError } from "../../lib/errors.ts";
 
 /**
- * Maximum nesting depth. Handlebars takes time quadratic in the depth, and a few thousand levels overflow the stack.
+ * The maximum nesting depth. Handlebars needs time quadratic in the depth, and a few thousand levels overflow the
+ * stack.
  */
 const levelsMax = 1_000;
 
-/** Matches tags that open, continue or close a block, and the parentheses of calls inside a tag. */
+/**
+ * Matches the tokens that affect the nesting depth:
+ * - the start of a tag that opens (`{{#`, `{{^`) or closes (`{{/`) a block, with that character in group 1;
+ * - the start of a chained `{{else if ...}}`, in group 2;
+ * - the parentheses of a subexpression, and the `}}` that ends a tag;
+ * - a string literal, which is matched only so that parentheses inside it are skipped.
+ */
 const tags = /\{\{~?\s*(?:([#^/])\s*[*>]?|(else)\b(?!\s*~?\}\}))|\(|\)|\}\}|"(?:[^"\\]|\\.)*"/g;
 
 /** Throws `TEMPLATE_PARSE` if blocks, `else if` or calls are nested too deeply. Takes linear time. */
@@ -20,7 +27,7 @@ export function rejectDeepNesting(name: string, text: string): void {
 		else if (tag === ")") calls = Math.max(0, calls - 1);
 		else if (tag === "}}") calls = 0;
 		else if (mark === "/") levels -= blocks.pop() ?? 0;
-		else if (mark !== undefined && !/^\s*~?\}\}/.test(text.slice(index + tag.length, index + tag.length + 40))) {
+		else if (mark !== undefined && !isTagEndAt(text, index + tag.length)) {
 			blocks.push(1);
 			levels++;
 		} else if (chained !== undefined && blocks.length > 0) {
@@ -35,4 +42,11 @@ export function rejectDeepNesting(name: string, text: string): void {
 			`${name}: parse: template: :${line}: nested more than ${levelsMax} levels deep`,
 		);
 	}
+}
+
+/**
+ * Returns whether a tag ends at this offset. A tag without a name, such as `{{^}}` (meaning `else`), opens no block.
+ */
+function isTagEndAt(text: string, offset: number): boolean {
+	return /^\s*~?\}\}/.test(text.slice(offset, offset + 40));
 }

@@ -1,13 +1,17 @@
 import { fieldValue, sliceElements, sortedMapEntries, structTypeOf } from "../functions/index.ts";
 import { type GoType, type GoValue, goValue, rawOf, Typed, typeOf } from "../gotmpl/index.ts";
 
-// The next two properties are stored on plain values under symbols, which templates cannot see. With a WeakMap, a
-// hundred thousand values would make each garbage collection take a second.
+// Converts between the values of Go templates and the plain JavaScript data that Handlebars works with.
+//
+// Converted values carry two pieces of metadata under symbol keys, which templates cannot see. A WeakMap would also
+// work, but with a hundred thousand values it would make each garbage collection take a second.
 
 /**
- * The order in which Go visits a map. It is stored separately, because JavaScript objects list integer-like keys first.
+ * The order in which Go visits the keys of a map. It must be stored separately, because JavaScript objects always list
+ * integer-like keys first.
  */
 const visitOrder = Symbol("order");
+
 /**
  * The template value that a plain value was converted from, so that it keeps its Go type when it is passed to a
  * function.
@@ -20,13 +24,14 @@ interface Marked {
 }
 
 /**
- * The prototype of plain objects. It has no properties that templates could reach, and makes an object print as usual
- * in JavaScript.
+ * The prototype of converted objects. It has no properties that templates could reach. It defines only a string
+ * conversion, so that printing an object yields `[object Object]` instead of throwing.
  */
 const printable: object = Object.create(null, { [Symbol.toPrimitive]: { value: () => "[object Object]" } });
 
 /**
- * Maximum number of iterations of all loops in a rendering. Go templates are limited by their number of steps instead.
+ * The maximum number of iterations of all loops in one Handlebars rendering. Go templates are limited by their number
+ * of steps instead.
  */
 export const iterationsMax = 500_000;
 
@@ -50,8 +55,10 @@ export function toPlainValue(value: GoValue): unknown {
 
 	const struct = structTypeOf(value);
 	if (struct !== undefined) {
+		// A struct without a raw value is a nil pointer.
 		if ((value as Typed).raw === undefined) return null;
-		// Go prints such an item through a method, which Handlebars cannot call, so use its value instead.
+		// Go prints a Nomad variable item as its value by calling a method. Handlebars cannot call methods, so return the
+		// value itself.
 		if (struct.text === "dependency.NomadVarItem") return fieldValue(value, "Value");
 		const plain = plainObject(struct.fields.keys(), (name) => fieldValue(value, name));
 		return withOrigin(plain, value);
@@ -84,8 +91,8 @@ function withOrigin<T extends object>(plain: T, value: GoValue): T {
 }
 
 /**
- * Converts plain data back to the template value that it came from, or else to the one that corresponds to its
- * JavaScript type.
+ * Converts plain data to a template value. Data that was created by `toPlainValue` yields its original value; any other
+ * data is converted according to its JavaScript type.
  */
 export function plainToGoValue(plain: unknown): GoValue {
 	if (plain === undefined || plain === null) return null;
@@ -103,8 +110,8 @@ export function keysInOrder(object: object): readonly string[] {
 }
 
 /**
- * Returns the fields of a record, such as an instance; undefined for maps and other values, whose keys depend on the
- * data.
+ * Returns the field names of a value that was converted from a Go struct, such as a service instance. Returns undefined
+ * for maps and other values, because their keys depend on the data.
  */
 export function recordFields(plain: unknown): readonly string[] | undefined {
 	const original = (plain as Marked)[origin];

@@ -3,7 +3,10 @@ import type { Instance } from "./instances.ts";
 /** A server name in a backend, and the instance that is assigned to it. */
 export interface Placement {
 	readonly name: string;
-	/** Whether this is a slot: a server that remains after its instance is gone. */
+	/**
+	 * Whether this is a slot: a server that is declared in the configuration file and stays there, disabled, when its
+	 * instance is gone, so that another instance can reuse it.
+	 */
 	readonly slot: boolean;
 	/**
 	 * The `Instance.key` of the assigned instance. Undefined if the server is free, or if it was found in HAProxy or its
@@ -27,12 +30,12 @@ const noNames: ReadonlySet<string> = new Set();
 /**
  * Assigns a server to every instance. In order of preference, an instance gets:
  *
- * 1. the server that it already has, which it keeps for as long as it exists;
- * 2. a server with its address or its name (after disco-template has started);
+ * 1. the server that it already has, so an instance never moves to another server;
+ * 2. an existing server with the instance's address or name (this happens after disco-template has started);
  * 3. the slot that has been free the longest;
  * 4. a new server, if `canAdd` is set.
  *
- * `reserved` contains the names of other servers in the backend.
+ * `reserved` contains the names of the backend's unmanaged servers, which new servers must not use.
  */
 export function assignServers(
 	previous: readonly Placement[],
@@ -91,20 +94,20 @@ export function assignServers(
 		return [{ ...place, key: instance.key, address: instance.address, port: instance.port }];
 	};
 
-	const all = [...previous, ...[...placeByKey.values()].filter((place) => !previous.includes(place))];
-	const places = [
-		...all.filter(({ name, slot, key }) => slot && key === undefined && !taken.has(name)),
-		// Slots that have just become free are reused last.
-		...all
-			.filter(({ name, slot, key }) => slot && key !== undefined && !taken.has(name))
-			.map(({ key: _, ...place }) => place),
-		...all.flatMap(ifOccupied),
-	];
+	const added = [...placeByKey.values()].filter((place) => !previous.includes(place));
+	const all = [...previous, ...added];
+	const freeSlots = all.filter(({ name, slot }) => slot && !taken.has(name));
+	const alreadyFree = freeSlots.filter(({ key }) => key === undefined);
+	const justFreed = freeSlots.filter(({ key }) => key !== undefined).map(({ key: _, ...place }) => place);
+
+	// Slots are reused in this order, so a slot that has just become free is reused last.
+	const places = [...alreadyFree, ...justFreed, ...all.flatMap(ifOccupied)];
 	return { places, unplaced };
 }
 
 const endpointKey = ({ address, port }: Placement | Instance) => `${address} ${port}`;
 
+/** Returns a server name for an instance that is not in `names`, preferring the shortest form. */
 function unusedName({ label, longLabel }: Instance, names: ReadonlySet<string>): string {
 	if (!names.has(label)) return label;
 	if (!names.has(longLabel)) return longLabel;

@@ -6,8 +6,13 @@ import type { RunningServer, Server } from "./server.ts";
 import { parseServerOptions } from "./server-options.ts";
 
 /**
- * The desired state of one backend: the instances of its service and the servers assigned to them. Deterministic; no
- * I/O.
+ * The desired state of one backend: the instances of its service and the servers assigned to them. It is deterministic
+ * and performs no I/O.
+ *
+ * A backend works in one of two modes. In `dynamic` mode, servers are added to and removed from the running HAProxy as
+ * instances come and go. In `slots` mode, the configuration file declares a fixed number of servers (slots), and each
+ * instance is assigned to a free one. The configured mode `auto` starts as `dynamic` and falls back to `slots` if
+ * servers cannot be added.
  */
 export interface Backend {
 	/**
@@ -48,8 +53,8 @@ export interface BackendState {
 }
 
 /**
- * Creates a backend. `owned` means that disco-template writes the backend's server lines in HAProxy's configuration
- * file, so it can create slots.
+ * Creates a backend. `writesServerLines` means that disco-template writes the backend's server lines in HAProxy's
+ * configuration file, and can therefore create slots.
  */
 export function createBackend(config: HaproxyBackendConfig, owned: boolean): Backend {
 	let places: readonly Placement[] = [];
@@ -60,6 +65,7 @@ export function createBackend(config: HaproxyBackendConfig, owned: boolean): Bac
 	let slots = mode === "slots" && owned ? config.slots : 0;
 
 	let haproxyAddsServers: boolean | undefined;
+	// This is set if the server options cannot be sent to a running HAProxy, in which case `add server` cannot be used.
 	const { notOnSocket } = parseServerOptions(config.serverLine);
 	let isAddingDisabled = notOnSocket !== undefined;
 	let reserved: ReadonlySet<string> = new Set();
@@ -103,7 +109,7 @@ export function createBackend(config: HaproxyBackendConfig, owned: boolean): Bac
 		// At least double the number of slots, because each increase requires a reload of HAProxy.
 		slots = Math.max(slots * 2, slots + unplaced.length);
 		addMissingSlots();
-		({ places, unplaced } = assignServers(places, instances, false, reserved));
+		({ places, unplaced } = assignServers(places, instances, /* canAdd */ false, reserved));
 	}
 
 	return {
@@ -120,12 +126,16 @@ export function createBackend(config: HaproxyBackendConfig, owned: boolean): Bac
 			const running = all?.filter(({ name }) => !reserved.has(name));
 			haproxyAddsServers = addsServers;
 
+			// Choose the mode, and keep the slots that the file already has, because changing their number would require a
+			// reload.
 			if (section !== undefined && section.slots > 0 && config.mode === "auto") {
 				slots = section.slots;
 				useSlots("the configuration file already uses slots");
 			} else if (config.mode === "auto" && owned && addsServers === false) useSlots(tooOldReason);
 			if (section !== undefined && section.slots > slots && mode === "slots") slots = section.slots;
 
+			// A server in maintenance is a free slot in `slots` mode. In `dynamic` mode it is about to be removed, so it is
+			// not adopted.
 			const found = running ?? section?.servers ?? [];
 			const slot = mode === "slots";
 			const keys = new Map(places.map(({ name, key }) => [name, key]));
@@ -133,6 +143,7 @@ export function createBackend(config: HaproxyBackendConfig, owned: boolean): Bac
 				.filter(({ state }) => slot || state !== "maint")
 				.map(({ name, address, port }) => ({ name, slot, key: keys.get(name), address, port }));
 
+			// The file may have slots that HAProxy has not loaded yet.
 			if (slot && running !== undefined && section !== undefined) {
 				const names = new Set(places.map(({ name }) => name));
 				const onlyInFile = section.servers.filter(({ name }) => !names.has(name));
@@ -146,7 +157,9 @@ export function createBackend(config: HaproxyBackendConfig, owned: boolean): Bac
 			if (haproxyAddsServers === addsServers) return false;
 			haproxyAddsServers = addsServers;
 
-			if (addsServers || mode === "slots" || config.mode === "dynamic") return false;
+			const mustSwitchToSlots = !addsServers && mode !== "slots" && config.mode !== "dynamic";
+			if (!mustSwitchToSlots) return false;
+
 			useSlots(tooOldReason);
 			reassign();
 			return true;
@@ -179,6 +192,10 @@ export function createBackend(config: HaproxyBackendConfig, owned: boolean): Bac
 
 const tooOldReason = "this version of HAProxy cannot add servers at run time";
 
+/**
+ * Returns the server for each placement, sorted by name. A placement without an instance becomes a server in
+ * maintenance.
+ */
 function buildServers(places: readonly Placement[], instances: readonly Instance[]): readonly Server[] {
 	const byKey = new Map(instances.map((instance) => [instance.key, instance]));
 	const inOrder = [...places].sort((a, b) => compareNames(a.name, b.name) || (a.name < b.name ? -1 : 1));
@@ -192,8 +209,8 @@ function buildServers(places: readonly Placement[], instances: readonly Instance
 let collator: Intl.Collator | undefined;
 
 /**
- * Sorts `api2` before `api10`. The collator is created lazily, because creating it would take a sixth of the program's
- * startup time.
+ * Compares names so that `api2` sorts before `api10`. The collator is created on first use, because creating it would
+ * account for a sixth of the program's startup time.
  */
 function compareNames(one: string, other: string): number {
 	collator ??= new Intl.Collator("en", { numeric: true });

@@ -18,7 +18,7 @@ export interface CatalogSettings {
 	readonly onInstances: (records: readonly ServiceInstanceRecord[], index: number) => void;
 	/** Called with a message when a query has failed and will be retried, and with undefined when a query succeeds. */
 	readonly onError: (message: string | undefined) => void;
-	/** Called when an empty result is temporarily ignored. */
+	/** Called when an empty result is held back because the agent may have lost its data (see `EmptyHold`). */
 	readonly onHeld: () => void;
 }
 

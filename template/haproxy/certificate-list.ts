@@ -2,8 +2,8 @@ import { DiscoError } from "../../lib/errors.ts";
 import { commandRefusedError, escapeSocketWord, type SendCommand } from "./map.ts";
 
 /**
- * A `crt-list` in the running HAProxy. Each certificate is identified by its file path, but HAProxy does not watch the
- * file for changes.
+ * Manages the certificates in one `crt-list` of the running HAProxy. HAProxy identifies each certificate by its file
+ * path, but does not watch the file, so every change must also be sent through the Runtime API.
  */
 export class RuntimeCertificates {
 	readonly #list: string;
@@ -36,7 +36,8 @@ export class RuntimeCertificates {
 		const created = this.#files.has(file)
 			? ""
 			: await this.#expect(`new ssl cert ${name}`, /^New empty|already exists/);
-		// HAProxy may have been reloaded with this file since we read the list, and it would accept a duplicate entry.
+		// HAProxy may have been reloaded with this file since we read the list. Read the list again, because HAProxy would
+		// accept a duplicate entry.
 		if (created.includes("already exists")) await this.read();
 
 		const isListed = this.#files.has(file);
@@ -44,7 +45,8 @@ export class RuntimeCertificates {
 			await this.#beginTransaction(`set ssl cert ${name} <<\n${pem.trim()}\n`);
 			await this.#expect(`commit ssl cert ${name}`, /Success!$/);
 		} catch (error) {
-			// An open transaction would block all other certificates.
+			// HAProxy allows only one transaction at a time, so leaving this one open would block updates to all other
+			// certificates.
 			await this.#send(`abort ssl cert ${name}`);
 			throw error;
 		}
@@ -54,8 +56,8 @@ export class RuntimeCertificates {
 	}
 
 	/**
-	 * Deletes a certificate. HAProxy 2.6 keeps the first certificate in its list until it is reloaded, so that
-	 * certificate stays in `files`. Error: `HAPROXY_REFUSED`.
+	 * Deletes a certificate. HAProxy 2.6 does not allow deleting the first certificate of a list (its default
+	 * certificate), so that one stays in `files` until the next reload. Error: `HAPROXY_REFUSED`.
 	 */
 	async delete(file: string): Promise<void> {
 		const name = escapeSocketWord(file);
@@ -63,7 +65,8 @@ export class RuntimeCertificates {
 			this.#expect(`del ssl crt-list ${this.#list} ${escapeSocketWord(entry)}`, success);
 		let replies = await remove(file, /deleted|default certificate|several entries/);
 
-		// A reload in the middle of `set` leaves two entries, which must be deleted by line number.
+		// If HAProxy was reloaded in the middle of `set`, the file is listed twice. Each entry must then be deleted as
+		// `FILE:LINE`.
 		if (replies.includes("several entries")) {
 			const words = (await this.#expect(`show ssl crt-list -n ${this.#list}`, /^# /)).split(/\s/);
 			for (const entry of words.filter((word) => word.startsWith(`${file}:`)))
@@ -90,11 +93,13 @@ export class RuntimeCertificates {
 		await this.#expect(command, success);
 	}
 
+	/** Sends a command and returns its reply. Throws unless the reply matches `success`. */
 	async #expect(command: string, success: RegExp): Promise<string> {
 		const reply = await this.#send(command);
 		if (success.test(reply)) return reply;
 
-		// These commands report their progress on one line and their outcome on the next.
+		// `commit` and `add` report their progress on one line and their outcome on the next. A reply with only the
+		// progress line means that the connection was closed early, not that the command was rejected.
 		const isCutOff = /^(?:Committing|Inserting) [^\n]*$/.test(reply) && !reply.includes("Failed");
 		if (!isCutOff) throw commandRefusedError(command, reply);
 		const message = `"${command.split("\n")[0]}" failed: the reply was cut off`;

@@ -5,8 +5,23 @@ import { textOfBytes } from "../gotmpl/index.ts";
 import { extractStructure, hasSections, parseSections } from "./section.ts";
 
 /**
+ * How the structure of a new text compares with the file that HAProxy has loaded:
+ *
+ * - `foreign`: the text has no server lines that we manage, so it is not compared.
+ * - `same`: at most our server lines differ, so no reload is needed.
+ * - `other`: the structure differs, so HAProxy must be reloaded.
+ */
+type StructureComparison = "foreign" | "same" | "other";
+
+/** The structure that HAProxy has loaded from a file, and a different one that was written since, if any. */
+interface FileState {
+	loaded: string | undefined;
+	written: string | undefined;
+}
+
+/**
  * Tracks the structure of each file that HAProxy has loaded, so that HAProxy is reloaded when the structure changes,
- * but not when servers come and go.
+ * but not when servers come and go. The structure is everything in the file except the server lines that we manage.
  *
  * Before a file with a different structure is written, a marker file (`.NAME.reload`) is created next to it. The marker
  * is removed when the reload command has succeeded. If the program is killed in between, the marker remains, and the
@@ -15,24 +30,24 @@ import { extractStructure, hasSections, parseSections } from "./section.ts";
 export interface ConfigFiles {
 	/**
 	 * Compares the structure of the new text with the structure that HAProxy has loaded. Call it before the file is
-	 * written. The result `foreign` means that the text has no server lines that we manage. Set `writeMarker` if a reload
-	 * command will follow.
+	 * written. Set `writeMarker` if a reload command will follow.
 	 */
-	compare(destination: string, text: string, writeMarker: boolean): Promise<"foreign" | "same" | "other">;
+	compare(destination: string, text: string, writeMarker: boolean): Promise<StructureComparison>;
 	/**
-	 * Records that the reload command for these files has succeeded. `previous` means that it ran after the previous
-	 * versions of the files were restored.
+	 * Records that the reload command for these files has succeeded. Set `wasRolledBack` if the previous versions of the
+	 * files were restored before the command ran, so that HAProxy still has the old structure.
 	 */
 	loaded(destinations: readonly string[], previous?: boolean): Promise<void>;
 }
 
 export function createConfigFiles(): ConfigFiles {
-	const known = new Map<string, { loaded: string | undefined; written: string | undefined }>();
+	const known = new Map<string, FileState>();
 
 	async function loadState(destination: string) {
 		const cached = known.get(destination);
 		if (cached !== undefined) return cached;
 
+		// A marker means that HAProxy may never have loaded the file on disk, so its loaded structure is unknown.
 		const hasMarker = await readFile(markerPath(destination)).then(
 			() => true,
 			() => false,
@@ -48,7 +63,7 @@ export function createConfigFiles(): ConfigFiles {
 		async compare(destination, text, writeMarker) {
 			if (!hasSections(text)) return "foreign";
 
-			const state: { loaded: string | undefined; written: string | undefined } = await loadState(destination);
+			const state: FileState = await loadState(destination);
 			const structure = extractStructure(text);
 			if (structure === state.loaded) return "same";
 
@@ -64,7 +79,8 @@ export function createConfigFiles(): ConfigFiles {
 
 				if (!previous) state.loaded = state.written;
 				state.written = undefined;
-				// If a crash brings the marker back, the only cost is one unnecessary reload.
+				// The removal is not synced to disk. If a crash brings the marker back, the only cost is one unnecessary
+				// reload.
 				await unlink(markerPath(destination)).catch(() => undefined);
 			}
 		},

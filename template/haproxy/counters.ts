@@ -3,25 +3,28 @@ import { commandRefusedError } from "./map.ts";
 /** The counters of a backend or server since the HAProxy process started. */
 export interface Counters {
 	readonly backend: string;
-	/** Undefined for the whole backend. */
+	/** The name of the server, or undefined if the counters are for the backend as a whole. */
 	readonly server: string | undefined;
 	/** Whether HAProxy would choose the server for a new request. */
 	readonly inRotation: boolean;
 	/** Number of requests. A server counts each attempt. */
 	readonly requests: number;
-	/** The attempts that were routed here by the balancing algorithm rather than by a cookie. */
+	/** The number of attempts that were routed here by the balancing algorithm rather than by a cookie. */
 	readonly balanced: number;
 	readonly retries: number;
 	/**
-	 * Responses with a status of 200 or higher. A server counts a response when its headers arrive, and a backend when it
-	 * ends.
+	 * Responses with a status of 200 or higher. For a server, a response is counted when its headers arrive; for a
+	 * backend, when the response is complete.
 	 */
 	readonly responses: number;
 	readonly clientErrors: number;
 	readonly serverErrors: number;
 	/** Responses with a status of 600 or higher. */
 	readonly otherStatuses: number;
-	/** Upgrades such as WebSockets. A server also counts each interim response, such as 100 and 103. */
+	/**
+	 * Responses with a 1xx status, such as WebSocket upgrades. For a server, this also includes interim responses such as
+	 * 100 and 103.
+	 */
 	readonly informational: number;
 	/** Failed connections that were not retried. */
 	readonly connectErrors: number;
@@ -38,12 +41,16 @@ export interface Counters {
 	readonly slowestMs: number;
 }
 
-/** Returns the command that reads the counters of a backend and its servers. */
+/**
+ * Returns the command that reads the counters of a backend and its servers. The arguments of `show stat` are the proxy,
+ * a bit mask of row types (1 for frontends, 2 for backends, 4 for servers) and the server; -1 means all.
+ */
 export const backendCountersCommand = (backend: string) => `show stat ${backend} 6 -1`;
 
 /** The command that reads the counters of all backends and servers, but not of frontends. */
 export const countersCommand = backendCountersCommand("-1");
 
+/** The command that reads the counters of all frontends. */
 export const frontendCountersCommand = "show stat -1 1 -1";
 
 const statusColumns = ["hrsp_2xx", "hrsp_3xx", "hrsp_4xx", "hrsp_5xx", "hrsp_other"];
@@ -54,6 +61,7 @@ export function parseCounters(text: string): readonly Counters[] {
 	if (!header.startsWith("# pxname,svname,")) throw commandRefusedError(countersCommand, header);
 
 	const columns = new Map(header.split(",").map((name, at) => [name, at]));
+	// `rtime_max` is the last column that we need, so the rest of each line is not split.
 	const width = (columns.get("rtime_max") ?? columns.size) + 1;
 	// Remove quoted cells before splitting, because the output of a check is quoted if it contains a comma.
 	return lines.map((line) => parseRow(line.replaceAll(/"[^"]*"/g, "").split(",", width), columns));
@@ -80,7 +88,8 @@ function parseRow(cells: readonly string[], columns: ReadonlyMap<string, number>
 		otherStatuses: number("hrsp_other"),
 		informational: number("hrsp_1xx"),
 		connectErrors: number("econ"),
-		// `srv_abrt` also counts complete responses that leave the request body unread, so it is not treated as a failure.
+		// `eresp` includes `srv_abrt`, which also counts servers that send a complete response without reading the request
+		// body. That is not a failure, so it is subtracted.
 		headerErrors: isHttp ? number("eresp") - number("srv_abrt") : 0,
 		clientAborts: number("cli_abrt"),
 		open: number("scur"),

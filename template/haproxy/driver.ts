@@ -32,13 +32,18 @@ export interface DriverDependencies {
 	readonly passive: boolean;
 	/** Set if the program exits after one rendering (`-once`). The first result is then accepted even if it is empty. */
 	readonly once: boolean;
-	/** Called when every HAProxy has applied a change. Times come from the clock's `monotonicMs`. */
+	/** Called when every HAProxy has applied a change. The change's `receivedMs` comes from the clock's `monotonicMs`. */
 	readonly onApplied?: (change: AppliedChange) => void;
 	/** Reloads the HAProxy processes of this block; undefined if no reload command is configured. */
 	readonly reload: (() => Promise<void>) | undefined;
 }
 
-/** Keeps the HAProxy processes of one `haproxy` block up to date. */
+/**
+ * Keeps the HAProxy processes of one `haproxy` block up to date.
+ *
+ * It watches the service of each backend and publishes the resulting servers in two forms: as a goal that one `Target`
+ * per socket applies through the Runtime API, and as server lines for the template that writes the configuration file.
+ */
 export interface Driver {
 	readonly config: HaproxyConfig;
 	start(): void;
@@ -48,11 +53,14 @@ export interface Driver {
 	 */
 	declare(backend: string, service: string, signal: AbortSignal): void;
 	/**
-	 * Waits for lines newer than `version` and returns them; returns undefined after `waitMs` or when `signal` is
-	 * aborted.
+	 * Waits until a backend's server lines are newer than `version`, and returns them. Returns undefined after `waitMs`
+	 * or when `signal` is aborted.
 	 */
 	lines(backend: string, version: number, waitMs: number, signal: AbortSignal): Promise<ServerLines | undefined>;
-	/** Returns why a backend has no lines yet; undefined if it has lines, or does not belong to this block. */
+	/**
+	 * Returns the reason why a backend has no server lines yet. Returns undefined if it has them, or does not belong to
+	 * this block.
+	 */
 	waitsFor(backend: string): string | undefined;
 	/** Called before this text is written to HAProxy's configuration file. */
 	rendered(text: string): void;
@@ -75,7 +83,7 @@ interface Socket {
 interface ExistingServers {
 	readonly running: Awaited<ReturnType<typeof readFirstReachable>>;
 	readonly sections: ReadonlyMap<string, Section>;
-	/** The servers that users added by hand next to ours. */
+	/** The names of the servers that users added by hand next to ours, which we do not manage. */
 	readonly others: ReadonlyMap<string, ReadonlySet<string>>;
 }
 
@@ -145,6 +153,7 @@ class BlockDriver implements Driver {
 			others: async () => otherServers(await this.#fileText()),
 
 			onServers: (servers) => {
+				// If we do not write the server lines, the running HAProxy is the only source for the slots that exist.
 				if (this.#isOwned) return;
 				for (const backend of this.#backends.values()) {
 					backend.wanted.adopt(servers.get(backend.config.name), undefined, this.#canAdd());
@@ -177,7 +186,7 @@ class BlockDriver implements Driver {
 
 			onFailed: () => this.#waiters.wake(),
 			canReload: reload !== undefined,
-			onLacking: (lacking) => void this.#reloader.lacking(socket, lacking),
+			onLacking: (lacking) => void this.#reloader.reloadIfNeeded(socket, lacking),
 		};
 	}
 
@@ -190,13 +199,17 @@ class BlockDriver implements Driver {
 		return new Map([...this.#backends].flatMap(([name, { goal }]) => (goal === undefined ? [] : [[name, goal]])));
 	}
 
-	/** Passes the new state of a backend on to the sockets and to the template that writes the file. */
+	/** Passes the new state of a backend on to the sockets and to the template that writes the configuration file. */
 	#publish(backend: PublishedBackend): void {
-		if (backend.publish() && !this.#deps.passive) for (const target of this.#targets) target.wake(backend.config.name);
+		const hasNewGoal = backend.publish();
+		if (hasNewGoal && !this.#deps.passive) for (const target of this.#targets) target.wake(backend.config.name);
 		this.#waiters.wake();
 	}
 
-	/** Returns the server lines of the backends that these missing entries (`api`, `api/s1`) belong to. */
+	/**
+	 * Returns the server lines of the backends that these missing items belong to. An item is a backend (`api`) or a
+	 * server (`api/s1`).
+	 */
 	#serverLinesFor(lacking: readonly string[]): readonly string[] {
 		const names = new Set(lacking.map((entry) => entry.split("/")[0] ?? ""));
 		return [...this.#backends].flatMap(([name, { lines }]) =>
@@ -244,7 +257,8 @@ class BlockDriver implements Driver {
 			removal.abort();
 			signal.removeEventListener("abort", remove);
 			this.#declaredCleanups.delete(remove);
-			// The name may belong to another service by now.
+			// The same backend name may have been declared again for another service, and that newer backend must not be
+			// removed.
 			if (this.#backends.get(name) === backend) this.#backends.delete(name);
 		};
 
@@ -298,6 +312,7 @@ class BlockDriver implements Driver {
 			waitMs,
 			dependency: backend.dependency,
 			emptyHoldMs: backend.config.emptyHoldMs,
+			// With `once` or `passive`, an empty first result is accepted immediately instead of being held back.
 			hadServers: hadServers && !once && !passive,
 			signal,
 			onInstances: (records, index) => {

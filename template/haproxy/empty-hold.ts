@@ -9,6 +9,8 @@ import type { Clock, Timer } from "../../lib/env/index.ts";
 export class EmptyHold {
 	readonly #clock: Clock;
 	readonly #holdMs: number;
+	// The index of the last result that was accepted immediately. It is infinite before the first result if HAProxy
+	// already has servers, so that an empty first result is held back too.
 	#indexMax: number;
 	#hadInstances: boolean;
 	#timer: Timer | undefined;

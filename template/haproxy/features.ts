@@ -1,8 +1,8 @@
 /** Features of the Runtime API that depend on HAProxy's version. */
 export interface Features {
-	/** `add server` and `del server` work, including health checks. */
+	/** Whether `add server` and `del server` work, including health checks for added servers. */
 	readonly addsServers: boolean;
-	/** Both commands are accepted only after `experimental-mode on`. */
+	/** Whether `add server` and `del server` are accepted only after `experimental-mode on`. */
 	readonly experimental: boolean;
 }
 
@@ -13,6 +13,7 @@ export interface Features {
  */
 export function detectFeatures(version: string): Features {
 	const [, major, minor] = /^(\d+)\.(\d+)/.exec(version) ?? [];
+	// For example, version 2.5 becomes 2005.
 	const number = Number(major) * 1000 + Number(minor);
 	return { addsServers: number >= 2005, experimental: number === 2005 };
 }

@@ -15,7 +15,10 @@ export interface Haproxy {
 	 * `HAPROXY_BACKEND_UNKNOWN`.
 	 */
 	dependency(text: string): Dependency;
-	/** Returns why the dependency with this id has no data yet; undefined if it has data, or is not one of ours. */
+	/**
+	 * Returns the reason why the dependency with this ID has no data yet. Returns undefined if it has data, or was not
+	 * created by `dependency`.
+	 */
 	waitsFor(id: string): string | undefined;
 	readonly files: ConfigFiles;
 	/** Called when the reload command for these files has succeeded. */
@@ -31,7 +34,7 @@ export interface HaproxyDependencies extends Omit<DriverDependencies, "reload"> 
 	readonly reload: (config: HaproxyConfig) => Promise<void>;
 }
 
-/** Returns the name under which fixtures (`disco-template test`) contain the server lines of a backend. */
+/** Returns the dependency ID of a backend's server lines. The test data for `disco-template test` uses the same ID. */
 export function serversId(backend: string): string {
 	return `haproxy.servers(${backend})`;
 }
@@ -58,13 +61,13 @@ export function createHaproxy(configs: readonly HaproxyConfig[], deps: HaproxyDe
 		}
 
 		/**
-		 * The signal of the watch that the backend was declared for. It is aborted when no template uses the backend
-		 * anymore.
+		 * The abort signal of the watch for which the backend was last declared. It is aborted when no template uses the
+		 * backend anymore, so a different signal means that the backend must be declared again.
 		 */
 		let declaredFor: AbortSignal | undefined;
 		return {
 			id: serversId(text),
-			// Each disco-template manages its own HAProxy, so these lines are not shared with others.
+			// Each disco-template manages its own HAProxy, so deduplication must not share these lines with other machines.
 			local: true,
 			async fetch(_context, { index, waitMs, signal }) {
 				if (listingDriver === undefined && service !== undefined && declaredFor !== signal) {
@@ -124,7 +127,10 @@ function parseServersText(text: string): { readonly backend: string; readonly se
 	return equals < 0 ? { backend: text } : { backend: text.slice(0, equals), service: text.slice(equals + 1) };
 }
 
-/** Returns the driver for a backend that no block lists. Error: `HAPROXY_BACKEND_UNKNOWN`. */
+/**
+ * Returns the driver for a backend that a template declares as `BACKEND=SERVICE` and that no `haproxy` block defines.
+ * Error: `HAPROXY_BACKEND_UNKNOWN`.
+ */
 function findDriverForUnlisted(drivers: readonly Driver[], backend: string, service: string | undefined): Driver {
 	const backendError = (text: string) => new DiscoError("HAPROXY_BACKEND_UNKNOWN", `haproxyServers: ${text}`);
 

@@ -6,7 +6,7 @@ import type { ServiceInstanceRecord } from "../dependencies/index.ts";
 export interface Instance {
 	/** Identifies the instance as long as it exists. */
 	readonly key: string;
-	/** A server name derived from the service ID. Instances on different nodes can have the same label. */
+	/** A server name derived from the service ID. Instances on different nodes can have the same `label`. */
 	readonly label: string;
 	/** A server name derived from the service ID and the node. It is used if another server is already named `label`. */
 	readonly longLabel: string;
@@ -23,11 +23,15 @@ const portMax = 65_535;
 /** HAProxy's maximum weight. */
 const weightMax = 256;
 /**
- * With agent checks, weights are multiplied by this factor as long as they stay below the maximum. Agents report a
- * percentage of the weight, and HAProxy rounds 75% of 1 down to 0, which would take the server out of rotation.
+ * If the backend uses HAProxy's agent checks (`agent-check`), weights are multiplied by this factor, or by less if that
+ * would exceed `weightMax`. Such an agent reports a percentage of the weight, and HAProxy would round 75% of 1 down to
+ * 0, which takes the server out of rotation.
  */
 export const agentWeightFactor = 10;
-/** Longer service IDs are truncated; a checksum keeps them unique. */
+/**
+ * The maximum number of characters of a service ID that are used in a server name. Longer IDs are truncated, and a
+ * checksum keeps the names unique.
+ */
 const labelLengthMax = 100;
 
 /**
@@ -35,7 +39,8 @@ const labelLengthMax = 100;
  *
  * Passing and warning instances receive requests, with their weight for that state. Instances in maintenance are
  * drained. Critical instances are omitted. If a weight exceeds 256, all weights are scaled so that the largest is 256.
- * For `agentChecked`, see `agentWeightFactor`.
+ *
+ * Set `agentChecked` if the servers use HAProxy's agent checks, which need larger weights (`agentWeightFactor`).
  */
 export function selectInstances(
 	records: readonly InstanceRecord[],
@@ -65,10 +70,10 @@ export function selectInstances(
 		usable.push({ record, address: formatIpAddress(address), weight });
 	}
 
-	const scale = Math.min(
-		agentChecked ? agentWeightFactor : 1,
-		weightMax / Math.max(1, ...usable.map(({ weight }) => weight)),
-	);
+	const largestWeight = Math.max(1, ...usable.map(({ weight }) => weight));
+	const preferredScale = agentChecked ? agentWeightFactor : 1;
+	const scale = Math.min(preferredScale, weightMax / largestWeight);
+
 	const instances = usable.map(({ record, address, weight }) => ({
 		key: `${record.Node}\0${record.ID}`,
 		label: toServerName(record.ID),

@@ -19,7 +19,7 @@ export class RuntimeMap {
 		return this.#entries;
 	}
 
-	/** Returns the entries of `wanted` that are missing from HAProxy or have a different value there. */
+	/** Returns the entries of `desired` that are missing from HAProxy or have a different value there. */
 	changedEntries(wanted: ReadonlyMap<string, string>): [key: string, value: string][] {
 		const found: [string, string][] = [];
 		wanted.forEach((value, key) => {
@@ -34,6 +34,7 @@ export class RuntimeMap {
 		const entries = new Map<string, string>();
 		for (const line of (await this.#send(command)).split("\n")) {
 			if (line === "") continue;
+			// Each line has the form `ADDRESS KEY VALUE`, where ADDRESS is HAProxy's internal pointer to the entry.
 			const [, key, value = ""] = /^0x[0-9a-f]+ (\S+) (.*)$/.exec(line) ?? [];
 			if (key === undefined) throw commandRefusedError(command, line);
 			entries.set(key, value);
@@ -62,7 +63,7 @@ export class RuntimeMap {
 
 /**
  * Returns the contents of a map file. Longer keys come first, because some HAProxy versions use the first prefix that
- * matches.
+ * matches instead of the longest.
  */
 export function mapText(entries: ReadonlyMap<string, string>): string {
 	return [...entries]
@@ -76,6 +77,10 @@ export function escapeSocketWord(word: string): string {
 	return word.replace(/[\\\s;<]/g, "\\$&");
 }
 
+/**
+ * Returns the error for a command that HAProxy rejected. Only the command's first line is quoted, because the rest may
+ * be a private key.
+ */
 export function commandRefusedError(command: string, reply: string): DiscoError {
 	return new DiscoError("HAPROXY_REFUSED", `refused "${command.split("\n")[0]}": ${reply.replaceAll("\n", " ")}`);
 }

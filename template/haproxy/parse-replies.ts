@@ -39,8 +39,8 @@ export function parseBackends(text: string): readonly string[] {
 }
 
 /**
- * Bit masks for `srv_admin_state` (management guide, "show servers state"). 0x04 is omitted, because it only means that
- * the configuration file disabled the server.
+ * Bit masks for `srv_admin_state` (management guide, "show servers state"). `maintenanceBits` omits 0x04, because that
+ * bit only records that the configuration file disabled the server, not that it is disabled now.
  */
 const maintenanceBits = 0x01 | 0x02 | 0x20;
 const drainBits = 0x08 | 0x10;
@@ -50,8 +50,8 @@ const checkConfigured = 0x02;
 const checkEnabled = 0x04;
 
 /**
- * Parses the reply to `show servers state`, using its column names, and returns the servers by backend. Error:
- * `HAPROXY_ANSWER`.
+ * Parses the reply to `show servers state` and returns the servers by backend. The reply consists of a format version,
+ * a line of column names, and one line per server. Error: `HAPROXY_ANSWER`.
  */
 export function parseServers(text: string): ReadonlyMap<string, readonly RunningServer[]> {
 	const lines = text.split("\n").filter((line) => line !== "");

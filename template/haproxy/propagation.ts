@@ -7,7 +7,7 @@ export interface Propagation {
 	readonly Count: number;
 	readonly SumSeconds: number;
 	readonly LastSeconds: number | null;
-	/** Number of changes that took at most `LimitSeconds`, cumulative as in Prometheus. */
+	/** A cumulative histogram, as in Prometheus: each bucket counts the changes that took at most `LimitSeconds`. */
 	readonly Buckets: readonly { readonly LimitSeconds: number; readonly Count: number }[];
 }
 

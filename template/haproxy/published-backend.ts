@@ -37,14 +37,18 @@ export interface AppliedChange {
 	/** ID of the dependency that watches the service. */
 	readonly dependency: string;
 	readonly backend: string;
-	/** Index of the last result before the change. */
+	/** The catalog index of the last result before the change. */
 	readonly since: number;
-	/** Index of the latest result. */
+	/** The catalog index of the latest result. */
 	readonly index: number;
+	/** The monotonic time at which the result that caused the change arrived. */
 	readonly receivedMs: number;
 }
 
-/** A backend and its published state: the goal for the sockets, and the server lines for the configuration file. */
+/**
+ * Holds the desired state of a backend and publishes it in two forms: as a goal for the sockets, and as server lines
+ * for the configuration file. It also tracks which sockets have applied the goal, and how long that took.
+ */
 export class PublishedBackend {
 	readonly config: HaproxyBackendConfig;
 	readonly dependency: Dependency;
@@ -53,14 +57,14 @@ export class PublishedBackend {
 	readonly #propagation = createPropagation();
 	#goal: BackendGoal | undefined;
 	#lines: ServerLines | undefined;
-	/** Messages about the instances that are left out. */
+	/** The messages about instances that HAProxy cannot use. */
 	#leftOut: readonly string[] = [];
 	/** Messages that were already logged, so that an instance that comes and goes is not logged each time. */
 	readonly #logged = new BoundedMap<string, true>({ entriesMax: loggedMax });
 	#catalogError: string | undefined;
 	/** When the latest result from the catalog arrived. */
 	#receivedAtMs = 0;
-	/** See `AppliedChange.since`. */
+	/** The catalog index of the last result before the change that is being applied. */
 	#since = 0;
 	#index = 0;
 	/** When the result that led to the current goal arrived. */
@@ -127,7 +131,7 @@ export class PublishedBackend {
 		this.#catalogError = message;
 	}
 
-	/** Records that an empty result from the agent is being held back. */
+	/** Records that an empty result is being held back, because the agent may have lost its data. */
 	held(): void {
 		this.#catalogError =
 			"the agent returned no instances and may have lost its data; keeping the current servers until empty_hold expires";
@@ -140,12 +144,14 @@ export class PublishedBackend {
 		const text = this.wanted.text();
 		if (servers === undefined || text === undefined) return false;
 
+		// The first version is 2, because the template's dependency reports index 1 while there are no lines yet.
 		if (this.#lines?.text !== text) this.#lines = { text, version: (this.#lines?.version ?? 1) + 1 };
 
 		const { mayAdd } = this.wanted.status();
 		const previous = this.#goal;
-		if (previous !== undefined && previous.mayAdd === mayAdd && areServersEqual(previous.servers, servers))
-			return false;
+		const isUnchanged =
+			previous !== undefined && previous.mayAdd === mayAdd && areServersEqual(previous.servers, servers);
+		if (isUnchanged) return false;
 
 		const options = parseServerOptions(this.config.serverLine);
 		this.#goal = { servers, mayAdd, options, generation: (previous?.generation ?? 0) + 1 };
@@ -155,13 +161,14 @@ export class PublishedBackend {
 	}
 
 	/**
-	 * Records that the HAProxy at this socket has applied the goal of this generation. Returns whether all of them have
-	 * now applied it.
+	 * Records that the HAProxy at this socket has applied the goal of this generation. Returns true if it was the last
+	 * socket that still had to apply the current goal.
 	 */
 	applied(socket: string, generation: number): boolean {
 		const { clock } = this.#options;
-		if (this.#goal?.generation !== generation || !this.#pendingSockets.delete(socket) || this.#pendingSockets.size > 0)
-			return false;
+		if (this.#goal?.generation !== generation) return false;
+		const wasPending = this.#pendingSockets.delete(socket);
+		if (!wasPending || this.#pendingSockets.size > 0) return false;
 
 		this.#appliedAtMs = clock.nowMs();
 		this.#propagation.observe((clock.monotonicMs() - this.#changedAtMs) / 1000);
@@ -181,7 +188,7 @@ export class PublishedBackend {
 		return this.#goal !== undefined && [...this.#pendingSockets].every((socket) => unreachable.has(socket));
 	}
 
-	/** Returns why there are no lines yet; undefined if they are available. */
+	/** Returns the reason why there are no server lines yet, or undefined if they are available. */
 	waitsFor(): string | undefined {
 		if (this.#lines !== undefined) return undefined;
 		return this.#catalogError ?? "the agent has not returned the instances of the service yet";

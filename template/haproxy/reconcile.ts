@@ -1,6 +1,14 @@
 import { endpointText, type RunningServer, type Server, takesRequests } from "./server.ts";
 
-/** One change to a server of a backend, which becomes one command to HAProxy. */
+/**
+ * One change to a server of a backend, which becomes one command to HAProxy:
+ *
+ * - `add` creates the server.
+ * - `cookie` makes HAProxy recompute the backend's dynamic cookies, so that the server gets one.
+ * - `check` enables the server's health check.
+ * - `agent` enables or disables its agent check.
+ * - `address`, `weight` and `state` set that property.
+ */
 export type Step =
 	| { readonly kind: "add"; readonly server: Server }
 	| { readonly kind: "cookie"; readonly name: string }
@@ -13,21 +21,24 @@ export type Step =
 /** The desired servers of a backend, and which changes are possible. */
 export interface Goal {
 	readonly servers: readonly Server[];
-	/** Servers can be added at run time. */
+	/** Whether servers can be added at run time. */
 	readonly canAdd: boolean;
-	/** The server lines enable health checks. */
+	/** Whether the server lines enable health checks. */
 	readonly checked: boolean;
-	/** The server lines enable agent checks. Agents also set the weights, so we leave those alone. */
+	/**
+	 * Whether the server lines enable agent checks (`agent-check`), in which HAProxy polls a program next to the server.
+	 * That agent sets the server's weight, so we do not change it.
+	 */
 	readonly agentChecked: boolean;
-	/** The backend uses dynamic cookies, which HAProxy does not automatically compute for an added server. */
+	/** Whether the backend uses dynamic cookies, which HAProxy does not automatically compute for an added server. */
 	readonly hasCookies?: boolean;
-	/** The backend holds requests by retrying them while no server accepts connections. */
+	/** Whether the backend holds requests while no server accepts connections, which it does by retrying them. */
 	readonly holdsRequests?: boolean;
-	/** The balancing algorithm accepts only two weights for a server: 0 and its initial weight. */
+	/** Whether the balancing algorithm accepts only two weights for a server: 0 and its initial weight. */
 	readonly staticWeights?: boolean;
 	/**
-	 * Servers that have been ready in this process. If such a server is no longer ready, its agent has changed the state,
-	 * and we do not override that.
+	 * The servers with an agent check that have been ready in this HAProxy process. If such a server is no longer ready,
+	 * its agent has changed the state, and we do not override that.
 	 */
 	readonly seenReady?: ReadonlySet<string>;
 }
@@ -45,8 +56,8 @@ export interface Plan {
 
 /**
  * Plans the steps from `running` to `goal`. Steps that put servers into rotation come before steps that take others
- * out. So if both states have a server in rotation, there is also one after every step. `withoutOverlap` is the
- * exception.
+ * out. So if both states have a server in rotation, there is also one after every step. The only exception is a backend
+ * that holds requests (see `withoutOverlap`).
  *
  * A server that is no longer needed is put into maintenance, where its current requests can finish.
  */
@@ -62,6 +73,7 @@ export function plan(running: readonly RunningServer[], goal: Goal): Plan {
 		if (current !== undefined) {
 			planChanges(current, wanted, goal, takesRequests(wanted) ? activating : deactivating, weights);
 		} else if (!goal.canAdd) {
+			// A missing server that would only be a free slot does not matter.
 			if (wanted.state !== "maint") missing.push(wanted.name);
 		} else activating.push({ kind: "add", server: wanted }, ...stepsAfterAdding(wanted, goal));
 	}
@@ -77,9 +89,12 @@ export function plan(running: readonly RunningServer[], goal: Goal): Plan {
 }
 
 /**
- * Orders the steps so that the only active server without a check stops just before its successor starts. HAProxy does
- * not pause between retries while two servers are up, so a held request would fail immediately if neither is listening.
- * During the gap, a request waits for its next retry.
+ * Orders the steps for a backend that holds requests. If one server without a health check is replaced by another, the
+ * old server is stopped just before the new one starts, so that the two are never active together.
+ *
+ * This is needed because HAProxy does not pause between retries while two servers are up, so a held request would use
+ * up its retries and fail immediately if neither is listening. During the short gap without a server, a request just
+ * waits for its next retry.
  */
 function withoutOverlap(
 	activating: readonly Step[],
@@ -92,6 +107,7 @@ function withoutOverlap(
 	if (before.length !== 1 || after.length !== 1) return [...activating, ...deactivating];
 
 	const stops = deactivating.filter((step) => stepServerName(step) === before[0]?.name);
+	// Only the last step puts the new server into rotation; the earlier ones prepare it.
 	const starts = activating.filter((step) => stepServerName(step) === after[0]?.name).slice(-1);
 	const swap = [...stops, ...starts];
 
@@ -110,45 +126,46 @@ function hasCheck({ options }: Server, goal: Goal): boolean {
 function stepsAfterAdding(server: Server, goal: Goal): readonly Step[] {
 	const { name, state } = server;
 	const { agentChecked, hasCookies } = goal;
-	return [
-		...(hasCookies ? [{ kind: "cookie", name } as const] : []),
-		...(hasCheck(server, goal) ? [{ kind: "check", name } as const] : []),
-		...(agentChecked && state === "ready" ? [{ kind: "agent", name, enabled: true } as const] : []),
-		...(state === "maint" ? [] : [{ kind: "state", name, state } as const]),
-	];
+
+	const steps: Step[] = [];
+	if (hasCookies) steps.push({ kind: "cookie", name });
+	if (hasCheck(server, goal)) steps.push({ kind: "check", name });
+	if (agentChecked && state === "ready") steps.push({ kind: "agent", name, enabled: true });
+	if (state !== "maint") steps.push({ kind: "state", name, state });
+	return steps;
 }
 
 /**
  * Appends the steps that bring a running server to its desired state. Weights that cannot be set are appended to
- * `weights`.
+ * `unsettableWeights`.
  */
 function planChanges(current: RunningServer, wanted: Server, goal: Goal, steps: Step[], weights: string[]): void {
 	const { name, address, port, weight, state } = wanted;
 	if (state === "maint") {
-		// The address is not changed, because current requests may be retried there.
+		// Leave the address unchanged, because HAProxy may still retry current requests on this server.
 		planStop(current, state, steps);
 		return;
 	}
 
 	if (current.checks === "off") steps.push({ kind: "check", name });
 	if (current.address !== address || current.port !== port) steps.push({ kind: "address", name, address, port });
-	// An earlier pass may have failed right after adding the server.
+	// An earlier pass may have failed right after adding the server, in which case it has no cookie yet.
 	if (goal.hasCookies && current.state === "maint") steps.push({ kind: "cookie", name });
 	if (state === "drain") {
 		planStop(current, state, steps);
 		return;
 	}
 
-	// A draining server keeps its weight. Raising it before the drain would send it requests, and afterwards it has no
-	// effect.
+	// Only servers that should be ready get here. A draining server keeps its weight, because raising it before the drain
+	// would send it requests, and afterwards it has no effect.
 	if (goal.agentChecked) {
-		// The server was draining when the file was written, so its initial weight is 0. Agents report a percentage of that
-		// weight, so it stays 0 until a reload.
+		// If the server was draining when the file was written, its initial weight is 0. Agents report a percentage of the
+		// initial weight, so the weight would stay 0 until a reload.
 		if (weight > 0 && current.initialWeight === 0) weights.push(`${name} weight ${weight}`);
 	} else if (current.weight !== weight) {
-		if (goal.staticWeights === true && weight !== 0 && weight !== current.initialWeight) {
-			weights.push(`${name} weight ${weight}`);
-		} else steps.push({ kind: "weight", name, weight });
+		const isWeightRejected = goal.staticWeights === true && weight !== 0 && weight !== current.initialWeight;
+		if (isWeightRejected) weights.push(`${name} weight ${weight}`);
+		else steps.push({ kind: "weight", name, weight });
 	}
 
 	const isAgentControlled = current.agent === "on" && goal.seenReady?.has(name) === true;

@@ -2,13 +2,17 @@ import { backoffMs } from "../../lib/async/backoff.ts";
 import type { Clock } from "../../lib/env/index.ts";
 
 /**
- * Decides when to reload an HAProxy process that is missing backends or servers: once for each missing item, and again
- * only if that reload did not happen.
+ * Decides when to reload an HAProxy process that is missing backends or servers, which are called items here. Each
+ * missing item triggers one reload. The reload is retried only if the same process keeps replying, which means that it
+ * did not take effect.
  */
 export interface ReloadPolicy {
 	/** Called when a different process replies on this socket. */
 	processChanged(socket: string): void;
-	/** Called when the template's command has loaded a new file structure. After that, another reload may help again. */
+	/**
+	 * Called when the template's command has reloaded HAProxy with a changed file. Forgets all earlier attempts, because
+	 * with the new file a reload may add items that it could not add before.
+	 */
 	reset(): void;
 	/**
 	 * Returns the missing items that a reload could still add to the process at this socket. Empty if a reload has
@@ -21,17 +25,19 @@ export interface ReloadPolicy {
 
 interface Attempt {
 	readonly lacking: readonly string[];
-	/** When to retry the reload if the same process is still replying, which means that it was not reloaded. */
+	/** The time after which the reload is retried if no new process has appeared. */
 	readonly retryAtMs: number;
+	/** The number of consecutive attempts, which determines the backoff. */
 	readonly count: number;
+	// Whether a new process has appeared since the attempt began.
 	isReloaded: boolean;
 }
 
 const retryDelay = { firstMs: 10_000, maxMs: 600_000 };
 
 /**
- * Creates the reload policy. `onStillMissing` is called with the items that the new process is missing as well. They
- * trigger no more reloads.
+ * Creates the reload policy. `onStillMissing` is called with the items that are still missing after a reload. Those
+ * items do not trigger another reload.
  */
 export function createReloadPolicy(
 	clock: Clock,
@@ -54,6 +60,7 @@ export function createReloadPolicy(
 		worthTrying(socket, lacking) {
 			const unfixable = unfixableBySocket.get(socket) ?? new Set();
 			unfixableBySocket.set(socket, unfixable);
+			// Forget items that have appeared since, so that they can trigger a reload if they go missing again.
 			for (const item of unfixable) if (!lacking.includes(item)) unfixable.delete(item);
 
 			const attempt = attempts.get(socket);

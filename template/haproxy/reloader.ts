@@ -10,7 +10,7 @@ export interface Reloader {
 	/** Called when a different process replies on this socket. */
 	processChanged(socket: string): void;
 	/** Called when a process is missing backends or servers (`api`, `api/s1`). Reloads HAProxy if that can help. */
-	lacking(socket: string, names: readonly string[]): Promise<void>;
+	reloadIfNeeded(socket: string, names: readonly string[]): Promise<void>;
 	/** Called after the template's command has reloaded HAProxy. */
 	reloaded(): void;
 	/** Returns how many times HAProxy has been reloaded. */
@@ -41,14 +41,15 @@ export function createReloader(options: {
 	return {
 		processChanged: policy.processChanged,
 
-		async lacking(socket, names) {
+		async reloadIfNeeded(socket, names) {
 			if (reload === undefined || isReloading) return;
 			const wanted = policy.worthTrying(socket, names);
 			if (wanted.length === 0) return;
 
 			isReloading = true;
 			try {
-				// Do not reload if the template has not written the lines yet, or is running the command itself.
+				// Do not reload if the template has not written the missing lines yet, or if its own reload command is still
+				// running.
 				const times = { nowMs: clock.nowMs(), commandMaxMs: config.reloadTimeoutMs };
 				if (!(await isFileReady(config.file ?? "", options.requiredLines(wanted), times))) return;
 

@@ -5,8 +5,9 @@ import { type ProcessInfo, parseBackends, parseInfo, parseServers } from "./pars
 import type { RunningServer } from "./server.ts";
 
 /**
- * A different start time means a different process, even if the PID is the same (as it often is in containers). The
- * tolerance is needed because HAProxy reports its uptime in whole seconds.
+ * How far the computed start time of a process may vary between two polls. A larger difference means a different
+ * process, even if the PID is the same (as it often is in containers). The tolerance is needed because HAProxy reports
+ * its uptime in whole seconds.
  */
 export const startToleranceMs = 2_500;
 
@@ -44,7 +45,7 @@ export class RunningProcess {
 		return this.#features;
 	}
 
-	/** Number of commands that were sent to all processes at this socket. */
+	/** The number of state-changing commands that were sent to this socket, across all processes. */
 	get commands(): number {
 		return this.#commands;
 	}

@@ -5,7 +5,17 @@ import { parseServerOptions } from "./server-options.ts";
 /** The placeholder address of a slot without an instance. Its server is disabled. */
 export const freeSlotAddress = { address: "127.0.0.1", port: 1 } as const;
 
-/** The server lines of one backend in HAProxy's configuration file, between two marker comments. */
+/**
+ * The server lines of one backend in HAProxy's configuration file, between two marker comments. A slot is a server line
+ * that is reused for different instances. For example:
+ *
+ * ```
+ * # disco-template: servers of api in 2 slots; each: check
+ * server api1 10.0.0.1:80 weight 1 check
+ * server api2 127.0.0.1:1 weight 1 check disabled
+ * # disco-template: end of api
+ * ```
+ */
 export interface Section {
 	readonly backend: string;
 	/** Number of slots; 0 if servers are added and removed at run time. */
@@ -50,7 +60,7 @@ function serverLine(server: Server, options: string, freeWeight: number): string
 		.join(" ");
 }
 
-/** Returns whether a line begins or ends a section. */
+/** Returns which marker a line is, or undefined if it neither begins nor ends a section. */
 function markerKind(line: string): "begin" | "end" | undefined {
 	if (!line.includes("# disco-template: ")) return undefined;
 	if (beginPattern.test(line)) return "begin";
@@ -85,8 +95,8 @@ export function parseSections(text: string): readonly Section[] {
 }
 
 /**
- * Parses a server line. The section's `options` are needed to recognize a free slot, because they can end with the
- * server's name, and a server can be named "disabled".
+ * Parses a server line. A free slot is recognized by a trailing `disabled`. The section's `options` are needed to rule
+ * out a false match, because they can end with the server's name, and a server can be named "disabled".
  */
 function parseServerLine(line: string, options: string): Server | undefined {
 	const groups = line.includes("server ") ? serverPattern.exec(line)?.groups : undefined;
@@ -94,13 +104,14 @@ function parseServerLine(line: string, options: string): Server | undefined {
 
 	const { name = "", endpoint = "", port, weight, rest = "" } = groups;
 	const isFree = / disabled$/.test(rest) && rest.trim() !== parseServerOptions(options).fileText(name);
+	const occupiedState = weight === "0" ? "drain" : "ready";
 
 	return {
 		name,
 		address: endpoint.replace(/^\[(.*)\]$/, "$1"),
 		port: Number(port),
 		weight: Number(weight),
-		state: isFree ? "maint" : weight === "0" ? "drain" : "ready",
+		state: isFree ? "maint" : occupiedState,
 	};
 }
 
@@ -127,16 +138,17 @@ export function hasSections(text: string): boolean {
 
 /** Matches the start of an HAProxy section that can contain servers. */
 const proxyHeader = /^(?:backend|listen)\s+(?<name>\S+)/;
-/** Matches the start of any HAProxy section. */
+/** Matches the start of any HAProxy section, such as `global` or `frontend`. */
 const sectionHeader = /^[a-z][a-z0-9-]*(?:\s|$)/;
+/** Matches `server NAME` and `server-template PREFIX [FIRST-]LAST`, which declares a numbered range of servers. */
 const otherServer = /^\s+(?<kind>server|server-template)\s+(?<name>\S+)(?:\s+(?:(?<first>\d+)-)?(?<last>\d+)\s)?/;
 /** Limits the number of names that a `server-template` line is expanded to. */
 const serverTemplateMax = 10_000;
 
 /**
- * Returns the servers that users added by hand next to our lines (`server sorry ... backup`), by backend. They are not
- * instances, and we never change them. Backends without our lines are skipped, because their servers are adopted when
- * our lines are added.
+ * Returns the names of the servers that users added by hand next to our lines (`server sorry ... backup`), by backend.
+ * They are not instances, and we never change them. Backends that have none of our lines yet are skipped, because we
+ * take over their servers when our lines are added.
  */
 export function otherServers(text: string): ReadonlyMap<string, ReadonlySet<string>> {
 	const ours = new Set(parseSections(text).map(({ backend }) => backend));

@@ -5,9 +5,12 @@ import { escapeSocketWord } from "./map.ts";
  * API.
  */
 export interface ServerOptions {
-	/** The options enable health checks. */
+	/** Whether the options enable health checks. */
 	readonly checked: boolean;
-	/** The options enable agent checks. Agents also set weights. */
+	/**
+	 * Whether the options enable agent checks (`agent-check`), which let a program next to the server set its weight and
+	 * state.
+	 */
 	readonly agentChecked: boolean;
 	/** Returns the options for HAProxy's configuration file. */
 	fileText(server: string): string;
@@ -16,7 +19,10 @@ export interface ServerOptions {
 	 * is set.
 	 */
 	socketText(server: string): string | undefined;
-	/** Why the options can only be written to the file; undefined if they can also be sent to the Runtime API. */
+	/**
+	 * The reason why the options cannot be sent to the Runtime API and only work in the file. Undefined if they can be
+	 * sent.
+	 */
 	readonly notOnSocket: string | undefined;
 }
 
@@ -61,11 +67,13 @@ const escapes: Readonly<Record<string, string>> = {
 };
 
 /**
- * Splits a line into words the way HAProxy splits its configuration file (see the management guide and `parse_line`).
+ * Splits a line into words the way HAProxy splits its configuration file (see the management guide and `parse_line` in
+ * HAProxy's source). If the line is invalid or only works in the file, `problem` says why.
  */
 function splitConfigWords(text: string): { readonly words: readonly string[]; readonly problem?: string } {
 	const words: string[] = [];
 	let word: string | undefined;
+	// This holds the quote character while we are inside quotes, and is empty otherwise.
 	let quote = "";
 
 	for (let at = 0; at < text.length; at++) {
@@ -83,7 +91,8 @@ function splitConfigWords(text: string): { readonly words: readonly string[]; re
 
 			const isEscape = Object.hasOwn(escapes, next) || (next === "$" && quote === '"');
 			const unescaped = hex === undefined ? (escapes[next] ?? next) : String.fromCharCode(Number.parseInt(hex, 16));
-			word = (word ?? "") + (hex !== undefined || isEscape ? unescaped : character);
+			const isKnownSequence = hex !== undefined || isEscape;
+			word = (word ?? "") + (isKnownSequence ? unescaped : character);
 			if (hex !== undefined) at += 3;
 			else if (isEscape) at++;
 		} else if (character === "$" && quote === '"') {

@@ -1,5 +1,6 @@
 /**
- * Which requests HAProxy sends to a server: all of them, only those from current clients and sticky sessions, or none.
+ * Determines which requests HAProxy sends to a server: all of them (`ready`), only those from current clients and
+ * sticky sessions (`drain`), or none (`maint`, for maintenance).
  */
 export type AdminState = "ready" | "drain" | "maint";
 
@@ -12,7 +13,10 @@ export interface Server {
 	/** From 0 to 256; with 0 the server gets no new requests. */
 	readonly weight: number;
 	readonly state: AdminState;
-	/** Overrides the backend's server options. None of its words may require quoting. */
+	/**
+	 * Options that replace the backend's `server_line` for this server. They are sent to HAProxy unescaped, so no word
+	 * may require quoting.
+	 */
 	readonly options?: string;
 }
 
@@ -27,7 +31,10 @@ export interface RunningServer extends Server {
 	readonly initialWeight: number;
 }
 
-/** Not configured (`none`), configured but disabled (`off`), or enabled (`on`). */
+/**
+ * The state of a health check or agent check: not configured (`none`), configured but disabled (`off`), or enabled
+ * (`on`).
+ */
 export type CheckState = "none" | "off" | "on";
 
 /** Returns whether the server is configured to get new requests; it may still be down. */
@@ -35,7 +42,7 @@ export function takesRequests({ state, weight }: Server): boolean {
 	return state === "ready" && weight > 0;
 }
 
-/** Returns address and port: `10.0.0.1:80`, `[::1]:80`. */
+/** Formats an address and a port as `10.0.0.1:80` or `[::1]:80`. */
 export function endpointText({ address, port }: Pick<Server, "address" | "port">): string {
 	return address.includes(":") ? `[${address}]:${port}` : `${address}:${port}`;
 }

@@ -23,11 +23,13 @@ const emptyWaitMs = 5_000;
  * that name if it exists, and otherwise the service `api` with the tag `shop`. Error: `DEPENDENCY_FORMAT`.
  */
 export function instancesDependency(service: string): Dependency {
+	// The filter `any` selects instances in every health state.
 	const text = `${service}|any`;
 	const [, name = "", datacenter] = /^([^@~]*)(?:@([\w.-]+))?/.exec(service) ?? [];
 	const hasStandardSyntax = isServiceText(text);
-	if ((hasStandardSyntax && !name.includes(".")) || name === "" || service.includes("|"))
-		return serviceDependency(text);
+	const isUnambiguous = hasStandardSyntax && !name.includes(".");
+	const needsLookup = !isUnambiguous && name !== "" && !service.includes("|");
+	if (!needsLookup) return serviceDependency(text);
 
 	const fallback = hasStandardSyntax ? serviceDependency(text) : namedServiceDependency(`any|${service}`);
 	const serviceList = servicesDependency(datacenter === undefined ? "" : `@${datacenter}`);
@@ -40,7 +42,8 @@ export function instancesDependency(service: string): Dependency {
 			const { value } = await serviceList.fetch(context, { ...query, index: 0, waitMs: 0 });
 			const resolved = listedServiceDependency(text, () => value as readonly ServiceNameRecord[]) ?? fallback;
 
-			// An index is valid only for the query that returned it.
+			// An index is valid only for the query that returned it, so start from 0 if the name now resolves to a different
+			// query.
 			const isSameQuery = previous?.id === resolved.id;
 			previous = resolved;
 
@@ -59,8 +62,9 @@ export function instancesDependency(service: string): Dependency {
 const printable = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]*$/u;
 
 /**
- * Returns a dependency on the instances, in every state, of the service with exactly this name. A name that cannot be
- * looked up yields no instances, so that one such registration does not prevent the file from being written.
+ * Returns a dependency on the instances, in every state, of the service with exactly this name. If the name contains
+ * characters that cannot be used in a request, the dependency yields no instances instead of failing, so that one badly
+ * named service does not prevent the file from being written.
  */
 export function namedInstancesDependency(name: string): Dependency {
 	const dependency = namedServiceDependency(`any|${name}`);

@@ -24,6 +24,10 @@ export interface SocketStatus {
 export interface BackendStatus {
 	readonly Name: string;
 	readonly Service: string;
+	/**
+	 * Whether servers are added and removed at run time (`dynamic`), or instances are assigned to a fixed set of servers
+	 * (`slots`).
+	 */
 	readonly Mode: "dynamic" | "slots";
 	/** The reason why the backend uses slots. */
 	readonly Reason: string | null;
@@ -33,10 +37,14 @@ export interface BackendStatus {
 	readonly Draining: number;
 	/** The number of instances for which the backend has no server or slot. */
 	readonly Homeless: number;
+	/** One message for each instance that HAProxy cannot use. */
 	readonly LeftOut: readonly string[];
 	/** Whether all sockets have the latest state. */
 	readonly Applied: boolean;
-	/** Either `catalog`, or the sockets that do not have the latest state yet. */
+	/**
+	 * What the backend is waiting for: `catalog` until its instances are known, and then the sockets that do not have the
+	 * latest state yet.
+	 */
 	readonly WaitsFor: readonly string[];
 	readonly ChangedAt: string | null;
 	readonly Error: string | null;
@@ -76,7 +84,7 @@ export function formatHaproxyStatus(blocks: readonly HaproxyStatus[]): readonly 
 
 			const last = LastSeconds === null ? "" : `, last change in ${(LastSeconds * 1000).toFixed(1)} ms`;
 			const waits = Applied ? "" : `; waiting for ${WaitsFor.join(", ")}`;
-			const slots = Slots > 0 ? ` of ${Slots} slots` : "";
+			const slots = Slots > 0 ? `, ${Slots} slots` : "";
 			const error = backend.Error === null ? "" : `: ${backend.Error}`;
 			return `backend   ${Name} <- ${Service} (${Mode}, ${Ready} ready, ${Draining} draining${slots}${last})${waits}${error}`;
 		}),

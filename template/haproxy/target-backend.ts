@@ -45,12 +45,15 @@ interface Options {
 const roundsMax = 3;
 
 /**
- * Matches rejections of `add server` that do not mean the backend is unable to add servers: either its state has
- * changed since it was read, or the socket does not permit changes.
+ * Matches the rejections that neither prove that the backend cannot add servers nor call for a reload: either the
+ * backend has changed since its state was read, or the socket does not permit changes.
  */
 const transientRejection = /^(?:Already exists|No such backend|Permission denied)/i;
 
-/** One backend of one HAProxy. Sends the commands that bring it to its goal, and remembers what HAProxy rejects. */
+/**
+ * Manages one backend in one HAProxy process. It sends the commands that bring the backend to its goal, and remembers
+ * which kinds of commands HAProxy rejects.
+ */
 export class TargetBackend {
 	readonly #options: Options;
 	/** The generation of the last goal that the backend reached. */
@@ -64,7 +67,7 @@ export class TargetBackend {
 	#cannotAdd = false;
 	/** Whether this process rejects weights other than 0 and the initial weight. */
 	#hasStaticWeights = false;
-	/** See `Goal.seenReady`. */
+	/** The servers with an agent check that have been ready in this process (see `Goal.seenReady`). */
 	readonly #seenReady = new Set<string>();
 	/** The weights named in the last warning about weights that cannot be set. */
 	#reportedWeights = "";
@@ -74,7 +77,7 @@ export class TargetBackend {
 	}
 
 	/**
-	 * The parts that the running process will only have after a reload: the backend (`api`), or some of its servers
+	 * The items that the running process will only have after a reload: the backend (`api`), or some of its servers
 	 * (`api/s1`).
 	 */
 	get lacking(): readonly string[] {
@@ -91,13 +94,14 @@ export class TargetBackend {
 	}
 
 	/** Records that the running process does not have this backend. */
-	missing(): void {
+	markMissing(): void {
 		this.#lacking = [this.#options.name];
 	}
 
 	/**
-	 * Brings the backend to its goal, starting from these servers. Returns an error message if that still fails after
-	 * several rounds.
+	 * Brings the backend to its goal, starting from its current `servers`. Each round plans the steps, sends them and
+	 * reads the servers again. Returns an error message if the backend still differs from its goal after `roundsMax`
+	 * rounds.
 	 */
 	async converge(servers: readonly RunningServer[]): Promise<string | undefined> {
 		const { name, process, goal: currentGoal } = this.#options;
@@ -131,6 +135,10 @@ export class TargetBackend {
 		);
 	}
 
+	/**
+	 * Returns the steps from the current servers to the goal. Also records which servers can be removed, and which
+	 * changes require a reload.
+	 */
 	#plan(goal: BackendGoal, current: readonly RunningServer[]): readonly Step[] {
 		const { name, process, canReload } = this.#options;
 		for (const { name: server, state, agent } of current) {
@@ -155,6 +163,9 @@ export class TargetBackend {
 		return steps;
 	}
 
+	/**
+	 * Records that no steps are left for this goal. It is reported as applied only if nothing is waiting for a reload.
+	 */
 	#markApplied({ generation }: BackendGoal): void {
 		if (this.#applied === generation) return;
 		this.#applied = generation;
@@ -191,7 +202,7 @@ export class TargetBackend {
 
 			const [reason = ""] = reply.split("\n");
 			if (step.kind === "weight" && /static LB algorithm/i.test(reason)) {
-				// The next plan takes this into account.
+				// This is not an error, because the next round's plan no longer tries to set such weights.
 				this.#hasStaticWeights = true;
 				continue;
 			}

@@ -6,7 +6,7 @@ import type { ProcessInfo } from "./parse-replies.ts";
 import { RunningProcess, type ServersByBackend, startToleranceMs } from "./running-process.ts";
 import { type BackendGoal, TargetBackend } from "./target-backend.ts";
 
-/** The status of one HAProxy. */
+/** The status of one HAProxy, as seen through its socket. */
 export interface TargetStatus {
 	readonly socket: string;
 	readonly process: ProcessInfo | undefined;
@@ -28,8 +28,12 @@ export interface TargetSettings {
 	readonly ask: (command: string) => Promise<string>;
 	/** How often to check whether the process is still the same. */
 	readonly pollMs: number;
-	/** Polls less often while nothing is happening. Meant for callers that learn about reloads in another way. */
+	/**
+	 * If set, polls at this longer interval while the program is idle. It is meant for callers that learn about reloads
+	 * in another way.
+	 */
 	readonly idle?: { readonly activity: Activity; readonly pollMs: number };
+	/** Returns the desired state of each backend, by name. */
 	readonly goals: () => ReadonlyMap<string, BackendGoal>;
 	/** Returns the servers that we do not manage, by backend. Called when a new process is found. */
 	readonly others?: (backends: readonly string[]) => Promise<ReadonlyMap<string, ReadonlySet<string>>>;
@@ -52,13 +56,18 @@ export interface TargetSettings {
 	 */
 	readonly canReload: boolean;
 	/**
-	 * Called when the running process is still missing backends or servers that require a reload, although it has had
-	 * time to reload.
+	 * Called when the running process is missing backends or servers that require a reload. It is not called while a
+	 * requested reload may still be in progress.
 	 */
 	readonly onLacking?: (lacking: readonly string[]) => void;
 }
 
-/** Keeps the servers of one HAProxy in sync with the goals. */
+/**
+ * Keeps the servers of one HAProxy in sync with the goals, which are the desired states of its backends.
+ *
+ * It works in passes, each of which applies the goals that have changed. Every `pollMs`, a pass also polls HAProxy to
+ * detect whether a reload or restart has replaced the process, in which case all servers are restored.
+ */
 export interface Target {
 	/** Starts polling. `goals` may still be empty. */
 	start(): void;
@@ -70,8 +79,8 @@ export interface Target {
 	 */
 	reloaded(): void;
 	/**
-	 * Whether the process has not been checked since `reloaded`, in which case the current pass may still assume the
-	 * previous process.
+	 * Whether `reloaded` has been called and the process has not been checked since. If so, the current pass may be
+	 * working with outdated information about the previous process.
 	 */
 	readonly isCheckDue: boolean;
 	status(): TargetStatus;
@@ -83,11 +92,17 @@ export interface Target {
 const pollsPerComparison = 3;
 /** With many backends, full comparisons are spaced out so that they average this many backends per poll. */
 const backendsPerPoll = 100;
-/** Reading a single backend costs as much as reading this many backends as part of the full state. */
+/**
+ * Reading a single backend costs as much as reading this many backends as part of the full state. It determines when to
+ * read the full state instead of the changed backends.
+ */
 const backendsPerRead = 20;
 /** Maximum number of servers that are removed in one poll. */
 const removalsMax = 50;
-/** How often, and for how long, to look for the new process after a reload. */
+/**
+ * After a reload, the socket is polled every `handoverPauseMs` until the new process takes over, for at most
+ * `handoverMs`.
+ */
 const handoverPauseMs = 50;
 const handoverMs = 10_000;
 
@@ -140,12 +155,15 @@ class PolledTarget implements Target {
 				if (errorCode(thrown) === "HAPROXY_STOPPING") pauseMs = handoverPauseMs;
 			}
 
+			// While a reload is in progress, poll frequently, so that the new process gets its servers as soon as possible.
 			if (clock.monotonicMs() < this.#handoverUntilMs) {
 				pauseMs = Math.min(pauseMs, handoverPauseMs);
 				this.#pollAtMs = Number.NEGATIVE_INFINITY;
 			} else if (this.#handoverUntilMs > 0 && this.#error === undefined) this.#endHandover();
 
-			if (this.#isClosed || (this.#hasPendingWork() && this.#error === undefined)) continue;
+			const hasWorkNow = this.#hasPendingWork() && this.#error === undefined;
+			if (this.#isClosed || hasWorkNow) continue;
+
 			this.#idle = new AbortController();
 			if (idle === undefined) await pause(pauseMs, clock, this.#idle.signal);
 			else await idle.activity.pause({ activeMs: pauseMs, idleMs: idle.pollMs }, this.#idle.signal);
@@ -163,8 +181,10 @@ class PolledTarget implements Target {
 			this.#pollAtMs = clock.monotonicMs() + pollMs;
 
 			this.#polls++;
+			// Idle polls are rare, so each of them may compare the full state.
 			const pollsMin = idle?.activity.isIdle ? 1 : pollsPerComparison;
-			if (this.#polls >= Math.max(pollsMin, this.#backends.size / backendsPerPoll)) {
+			const isComparisonDue = this.#polls >= Math.max(pollsMin, this.#backends.size / backendsPerPoll);
+			if (isComparisonDue) {
 				this.#polls = 0;
 				this.#isAllDirty = true;
 			}
@@ -190,6 +210,7 @@ class PolledTarget implements Target {
 		}
 
 		const lacking = this.#lacking();
+		// Do not report missing items while a reload is in progress, because the new process may have them.
 		if (isPollDue && lacking.length > 0 && clock.monotonicMs() >= this.#handoverUntilMs) onLacking?.(lacking);
 
 		if (rejection === undefined) return;
@@ -197,6 +218,10 @@ class PolledTarget implements Target {
 		throw new DiscoError("HAPROXY_REFUSED", rejection);
 	}
 
+	/**
+	 * Checks whether a new process has taken over the socket. If so, forgets what was learned about the old one, and
+	 * marks all backends for comparison.
+	 */
 	async #checkProcess(): Promise<void> {
 		const { log, socket, onServers, onProcess } = this.#settings;
 		const isFirst = this.#process.info === undefined;
@@ -220,7 +245,7 @@ class PolledTarget implements Target {
 	/** Brings these backends to their goals. Returns the first error message, if any. */
 	async #convergeBackends(names: readonly string[]): Promise<string | undefined> {
 		const known = names.filter((name) => this.#process.hasBackend(name));
-		for (const name of names) if (!this.#process.hasBackend(name)) this.#backend(name).missing();
+		for (const name of names) if (!this.#process.hasBackend(name)) this.#backend(name).markMissing();
 		if (known.length === 0) return undefined;
 
 		const readsIndividually = names.length <= Math.max(1, this.#backends.size / backendsPerRead);
@@ -272,7 +297,8 @@ class PolledTarget implements Target {
 		const { log, socket, onFailed } = this.#settings;
 		const message = errorMessage(thrown);
 
-		// This is not a problem yet: disco-template may be started before HAProxy, and may start HAProxy itself.
+		// If HAProxy has never replied, this is logged only as information, because disco-template may be started before
+		// HAProxy, or may start HAProxy itself.
 		const isNotStarted = this.#process.info === undefined && errorCode(thrown) === "HAPROXY_UNREACHABLE";
 		if (this.#error !== message) log[isNotStarted ? "info" : "warn"](`haproxy at ${socket}: ${message}`);
 
@@ -281,10 +307,12 @@ class PolledTarget implements Target {
 		onFailed?.(thrown);
 	}
 
+	/** Stops waiting for a new process after a reload, and warns if the old one is still replying. */
 	#endHandover(): void {
 		this.#handoverUntilMs = Number.NEGATIVE_INFINITY;
 
-		// Do not warn if the new process was found before the reload command finished.
+		// A recently started process is the new one, which was found before the reload command finished, so there is
+		// nothing to warn about.
 		if ((this.#process.info?.uptimeS ?? 0) * 1000 <= handoverMs + startToleranceMs) return;
 		this.#settings.log.warn(
 			`haproxy at ${this.#settings.socket}: the old process is still responding after the reload command; does the command reload this HAProxy?`,

@@ -2,7 +2,7 @@ import type { Clock } from "../../lib/env/index.ts";
 
 /** Lets callers wait until the driver reaches a certain state. */
 export interface Waiters {
-	/** Called when the state has changed. */
+	/** Makes all waiting callers check their condition again. Call it whenever the state has changed. */
 	wake(): void;
 	/** Resolves when `isReached` returns true, after `waitMs`, or when `signal` is aborted. */
 	until(isReached: () => boolean, waitMs: number, signal: AbortSignal): Promise<void>;

@@ -5,14 +5,16 @@ import type { RuntimeConfig } from "../config/index.ts";
 import type { ExecMark } from "../runner/index.ts";
 
 /**
- * How long earlier attempts count. The `-exec` command often starts a server, so it must run every time disco-template
- * starts. This period is still long enough to break a loop in which the command restarts disco-template.
+ * How long the recorded attempts of the `-exec` command count against its limit. They must expire, because the command
+ * often starts a server and therefore has to run every time disco-template starts. The period is still long enough to
+ * break a loop in which the command restarts disco-template.
  */
 const rememberedMs = 600_000;
 
 /**
- * Returns the marker file `.NAME.exec.pending` next to the first destination, if `-exec` is a command that can be
- * retried.
+ * Returns the marker file that records the attempts of the `-exec` command across restarts. It is `.NAME.exec.pending`,
+ * next to the first destination that is a regular file. Returns undefined if there is no such destination, or if
+ * `-exec` is not a command that can be retried.
  */
 export function createExecMark(
 	{ exec, templates, groups, once, dry, compat }: RuntimeConfig,
@@ -44,7 +46,7 @@ function isPlainFile(destination: string): boolean {
 	try {
 		return destination !== "" && !resolveDestination(destination).isStream;
 	} catch {
-		// The first write reports why the destination cannot be used.
+		// Ignore the error here, because the first write will report why the destination cannot be used.
 		return false;
 	}
 }

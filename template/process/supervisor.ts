@@ -12,11 +12,15 @@ import type { ExecConfig } from "../config/index.ts";
 import { formatCommand } from "../report/progress-log.ts";
 
 /**
- * How long changes wait for a command that contains the word `reload` but has never exited. After that, a change
- * restarts it as if it were a long-running program.
+ * How long to wait for an `-exec` command that contains the word `reload` (as in `nginx -s reload`) to exit for the
+ * first time. If it is still running after that, it is treated as a long-running program, which the next change
+ * restarts.
  */
 const reloadWaitMs = 5_000;
-/** The exit status after a signal when there is no running program whose status could be returned. */
+/**
+ * The exit status of disco-template if it is told to stop while the program is being restarted, so that there is no
+ * program whose status it could return.
+ */
 const interruptedStatus = 12;
 
 /** Describes how a program exited on its own. */
@@ -27,25 +31,27 @@ interface ChildExit {
 	/** Whether a signal that asks the program to exit was forwarded to it. */
 	readonly requested: boolean;
 	readonly ranMs: number;
-	/** See `exitAdvice`. */
+	/** A hint about the likely cause, to append to the error message. Empty if there is none. */
 	readonly advice: string;
 }
 
 /**
- * Runs the `-exec` command. It either supervises a long-running program, or reruns a short-lived command after each
- * change.
+ * Runs the `-exec` command line, which can be one of two things. A program is long-running: it is reloaded or restarted
+ * after each change, and disco-template exits when it does. A command is short-lived and is run again after each
+ * change. If the user has not specified which it is, it is started as a program and may turn out to be a command when
+ * it exits (see `wasCommand`).
  */
 export interface Supervisor {
 	/**
-	 * Starts the command after the first rendering. When files change later, reloads, restarts or reruns it. Resolves
-	 * with the error if a command fails, and rejects if a program cannot be started.
+	 * Called after a rendering. The first call starts the program or command. Later calls with `changed` reload, restart
+	 * or rerun it. Resolves with the error if a command fails, and rejects if a program cannot be started.
 	 */
 	rendered(changed: boolean): Promise<DiscoError | undefined>;
 	/** Makes the command wait for the next change instead of running after the first rendering. */
 	skipStart(): void;
 	/** Resolves with the exit status if a supervised program exits on its own. */
 	readonly ended: Promise<number>;
-	/** Returns whether a program was started that is not known to be a short-lived command. */
+	/** Returns whether a child was started that is treated as a long-running program. */
 	started(): boolean;
 	/** Forwards a signal to the program, if it is running. */
 	signal(name: NodeJS.Signals): void;
@@ -71,11 +77,16 @@ export function createSupervisor(
 	/** The last child that we stopped ourselves. Its exit does not stop disco-template. */
 	let stopped: SupervisedProgram | undefined;
 	let hasRun = false;
-	/** Whether the first word of the command was a file at the last start. */
+	/**
+	 * Whether the first word of the command line was an executable file at the last start, as opposed to a shell builtin.
+	 */
 	let wasFile = false;
-	/** Whether the program has received a signal that may explain its exit. */
+	/** Whether we have forwarded a signal that may stop the program, in which case its exit needs no warning. */
 	let mayBeStopped = false;
-	/** Whether the command is short-lived: either the user said so, or it has exited successfully before. */
+	/**
+	 * Whether the command is known to be short-lived, either from `-exec-mode` or because it has exited successfully
+	 * before.
+	 */
 	let isCommand = config?.mode === "command";
 
 	const stopping = new AbortController();
@@ -137,11 +148,13 @@ export function createSupervisor(
 			program === stopped ? undefined : handleChildExit(exec, exit),
 		);
 		if (exec.mode === "reload-word") {
-			// The runner waits, as it does for a template's command, so that the next change does not interrupt a reload.
+			// Make the runner wait, as it does for a template's command, so that the next change does not interrupt a reload.
+			// The result is null if the child is still running when the wait is over.
 			const early = await Promise.race([outcome, pause(reloadWaitMs, nodeClock, stopping.signal).then(() => null)]);
 			if (stopping.signal.aborted && !isCommand) return interruptedError(exec);
 			if (early !== null) return early;
 		}
+
 		void outcome.then((error) => error && onLateFailure(error));
 		return undefined;
 	}
@@ -150,13 +163,14 @@ export function createSupervisor(
 		if (child === undefined) return;
 		mayBeStopped ||= mayMeanStop(signal, config?.killSignal);
 
-		// After a stop request, neither a restart in progress nor a later change may start a new program. consul-template
-		// only forwards the signal.
-		const isStop = signal === "SIGTERM" || (child === stopped && mayMeanStop(signal, config?.killSignal));
+		// After a stop request, neither a restart in progress nor a later change may start a new program. The scope
+		// `group` is exempt, because it imitates consul-template, which only forwards the signal.
+		const isRestarting = child === stopped;
+		const isStop = signal === "SIGTERM" || (isRestarting && mayMeanStop(signal, config?.killSignal));
 		const isFinal = isStop && config?.scope !== "group";
 		if (isFinal) stopping.abort();
 
-		if (isFinal && child === stopped) onEnded(interruptedStatus);
+		if (isFinal && isRestarting) onEnded(interruptedStatus);
 		else child.forward(signal);
 	}
 
@@ -165,6 +179,10 @@ export function createSupervisor(
 		await (child?.hasExited === true ? child.cleanUp() : child?.stop());
 	}
 
+	/**
+	 * Restarts the program. It first checks that the program can be started again, so that a broken command line does not
+	 * take down the running one.
+	 */
 	async function restart(exec: ExecConfig): Promise<DiscoError | undefined> {
 		const invocation = toInvocation(exec.command);
 		const obstacle = commandObstacle(invocation, variablesFor(exec.environment)["PATH"], wasFile);
@@ -189,6 +207,8 @@ export function createSupervisor(
 			if (hasRun && config.splayMs > 0) await pause(nodeRandom.next() * config.splayMs, nodeClock, stopping.signal);
 			hasRun = true;
 
+			// A forwarded signal may be stopping the program, which must then not be reloaded or restarted. `child` is
+			// checked again after the wait, because it is cleared if it turns out to have been a command.
 			const isEnding = config.scope !== "group" && child !== undefined && !(await child.continues());
 			if (stopping.signal.aborted || (isEnding && child !== undefined)) return undefined;
 
@@ -207,7 +227,7 @@ export function createSupervisor(
 		async stop() {
 			stopping.abort();
 			await stopChild();
-			// With -once, this is the only thing that the session waits for.
+			// With -once, the session waits only for `ended`, so it must be resolved here.
 			onEnded(0);
 		},
 	};
@@ -253,7 +273,8 @@ async function waitForExit(
  */
 function wasCommand({ mode, timeoutMs }: ExecConfig, { status, requested, ranMs }: ChildExit): boolean {
 	if (requested || (timeoutMs > 0 && ranMs > timeoutMs)) return false;
-	// `firewall-cmd --reload` is a command, but `flask run --reload` is a program that exits only if it fails.
+	// A `reload` option is ambiguous: `firewall-cmd --reload` is a command, but `flask run --reload` is a program. Such a
+	// program exits only if it fails, so status 0 indicates a command.
 	return mode === "reload-word" || (mode === "reload-option" && status === 0);
 }
 

@@ -24,8 +24,8 @@ export function createProgramLog(config: RuntimeConfig): Logger {
 }
 
 /**
- * Returns a function that appends to `NAME-STAMP.EXT`. When the size or age limit is reached, it starts a new file and
- * removes old ones.
+ * Returns a function that appends a line to the log file, which is named `NAME-TIMESTAMP.EXT`. When the size or age
+ * limit is reached, it starts a new file and removes old ones.
  *
  * Only the first of several consecutive errors is reported to `logger`. Errors are not fatal, because the lines also go
  * to standard error.

@@ -3,12 +3,18 @@ import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
 import { ProcessSecrets } from "../../lib/secrets/process-secrets.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 
-/** Creates the secrets of this process, which are shared by all of its sessions. */
+/**
+ * Creates the manager of this process's Vault token and secrets. All sessions share it, so secrets survive a
+ * configuration reload.
+ */
 export function createSecrets({ secrets }: RuntimeConfig, log: Logger): ProcessSecrets {
 	return new ProcessSecrets(secrets, { clock: nodeClock, random: nodeRandom, log, variables: process.env });
 }
 
-/** Returns the variables that tell commands and `env` how to reach Vault. They do not contain the token. */
+/**
+ * Returns the environment variables that describe how to reach Vault, for child processes and for the template function
+ * `env`. They do not include the token.
+ */
 export function vaultVariables({ secrets: { vault } }: RuntimeConfig): Readonly<Record<string, string>> {
 	const { address, ssl = {} } = vault;
 	const variables = {

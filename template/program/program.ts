@@ -23,11 +23,12 @@ import { createSecrets } from "./process-secrets.ts";
 import { exitCodes, prepareSession, type Session } from "./session.ts";
 import { createSignals } from "./signals.ts";
 
-/** Returns the version in consul-template's format, so that scripts can find the number. */
+/** Returns the version line in consul-template's format, so that existing scripts can parse it. */
 async function versionLine(): Promise<string> {
 	return `disco-template v${(await import("../../lib/version.ts")).version}\n`;
 }
 
+/** The subcommands of disco-template. Most import their code lazily, so that a normal run starts faster. */
 const commands: Readonly<Record<(typeof commandNames)[number], (args: readonly string[]) => Promise<number>>> = {
 	async balancer(args) {
 		const { balancerCommand } = await import("../balancer/command.ts");
@@ -43,24 +44,28 @@ const commands: Readonly<Record<(typeof commandNames)[number], (args: readonly s
 	status: async (args) => (await import("../report/status-command.ts")).statusCommand(args, print),
 };
 
-/** The maximum time to wait for daemons during shutdown, unless `exec.kill_timeout` is set. */
+/**
+ * The maximum time to wait during shutdown for daemons that commands have started, unless `exec.kill_timeout` is set.
+ */
 const daemonsMsMax = 30_000;
 
 const isNode20 = process.versions.v8.startsWith("11.");
 
 /**
- * Makes V8 wait nine times longer than usual (in executed bytecode) before it optimizes a function. Otherwise the
- * program spends up to a quarter of its CPU time optimizing functions that it rarely calls afterwards. Newer versions
- * of V8 do not have this flag and would print an error.
+ * The V8 flags for all runs. They make V8 wait nine times longer than usual (in executed bytecode) before it optimizes
+ * a function. Otherwise the program spends up to a quarter of its CPU time optimizing functions that it rarely calls
+ * afterwards. Only Node 20 has this flag; newer versions would print an error.
  */
 const commonFlags = isNode20 ? ["--interrupt-budget=600000"] : [];
 
 /**
- * Keeps the heap small. In Node 20, `--optimize-for-size` triggers so many full collections that changes cost up to 50%
- * more. Newer versions need that flag to use less memory than consul-template.
+ * The V8 flag that keeps the heap small. Newer versions of Node need `--optimize-for-size` to use less memory than
+ * consul-template. In Node 20, that flag triggers so many full collections that handling a change costs up to 50% more,
+ * so heap growth is limited instead.
  */
 const smallHeapFlag = isNode20 ? "--heap-growing-percent=30" : "--optimize-for-size";
 
+/** The V8 flags for a long-running process, that is, without `-once`. */
 const daemonFlags = [...commonFlags, "--semi-space-growth-factor=1", ...safeExitFlags];
 
 /** Runs the whole program and resolves with its exit status (RUNNER.md "Exit codes"). */
@@ -117,8 +122,11 @@ async function runWithConfig(
 }
 
 /**
- * Runs one session after another, until a session finishes on its own or the kill signal arrives. SIGTERM also stops
- * the program. (consul-template ignores SIGTERM if it has no child, so its containers only stop on SIGKILL.)
+ * Runs the main loop and returns the exit status. A session runs one configuration, and the reload signal replaces it
+ * with a new session. The loop ends when a session finishes on its own or the kill signal arrives.
+ *
+ * SIGTERM also stops the program. (consul-template ignores SIGTERM if it has no child, so its containers only stop on
+ * SIGKILL.)
  */
 async function supervise(
 	commandLine: CommandLine,
@@ -137,13 +145,13 @@ async function supervise(
 		writePidFile(config);
 		if (process.pid === 1 && config.routes === undefined && !config.once && !config.compat) log.warn(zombieWarning);
 
-		// A balancer's heap may grow freely until its proxy is running. Keeping it small would add a quarter to the time of
-		// a large startup.
+		// For a balancer, the heap is limited only once its proxy is running, because doing so earlier would make a large
+		// startup take 25% longer.
 		const keepHeapSmall = () => setFlagsFromString(smallHeapFlag);
 		session = await prepareSession(config, log, { strict: config.compat, secrets, onProxyLoaded: keepHeapSmall });
 
-		// V8 rejects the code cache of any module that is loaded after its flags have changed. The common modules are
-		// loaded by now.
+		// Set the flags only now that the common modules are loaded, because V8 rejects the code cache of any module that
+		// is loaded after its flags have changed.
 		for (const flag of config.once ? commonFlags : daemonFlags) setFlagsFromString(flag);
 		if (!config.once && config.routes === undefined) keepHeapSmall();
 
@@ -169,10 +177,12 @@ async function supervise(
 
 			let next: { readonly config: RuntimeConfig; readonly session: Session } | undefined;
 			while (next === undefined) {
+				// The event is either the exit status of the session or the name of a signal.
 				const event = await Promise.race([running, signals.next()]);
 				if (typeof event === "number") return event;
 
 				const isSigterm = event === "SIGTERM" && !config.compat;
+				// If a supervised program is running, a stop request is forwarded to it, and we exit when it does.
 				const shouldExit = event === config.killSignal || (isStopRequest(event, config) && !session.supervises());
 				if (shouldExit || isSigterm) await session.leaveDns();
 				if (shouldExit) {
@@ -208,8 +218,8 @@ async function supervise(
 }
 
 /**
- * Loads the new configuration and prepares its session. If the configuration is invalid, returns undefined, and the
- * current one stays active (consul-template exits with status 15).
+ * Loads the new configuration and prepares its session. If the configuration is invalid, returns undefined, so that the
+ * current one stays active. With `-compat`, it throws instead, because consul-template exits with status 15.
  */
 async function prepareReload(commandLine: CommandLine, previousConfig: RuntimeConfig, secrets: ProcessSecrets) {
 	const { log } = secrets;
@@ -225,7 +235,7 @@ async function prepareReload(commandLine: CommandLine, previousConfig: RuntimeCo
 }
 
 /**
- * Checks that the program of a new configuration can start, before the running program is stopped. Error:
+ * Checks that the `-exec` program of a new configuration can be started, before the running program is stopped. Error:
  * `EXEC_FAILED`.
  */
 function checkProgram({ exec, templates, groups }: RuntimeConfig): void {
@@ -233,21 +243,23 @@ function checkProgram({ exec, templates, groups }: RuntimeConfig): void {
 
 	const invocation = toInvocation(exec.command);
 	const allTemplates = [...templates, ...groups.flatMap((group) => group.templates)];
+	// A program that is itself generated by a template may not exist yet.
 	if (allTemplates.some(({ destination }) => resolve(destination) === resolve(invocation.program))) return;
 
 	const customPath = exec.environment.custom.findLast((entry) => entry.startsWith("PATH="))?.slice("PATH=".length);
-	const obstacle = commandObstacle(invocation, customPath ?? process.env["PATH"], false);
+	const obstacle = commandObstacle(invocation, customPath ?? process.env["PATH"], /* wasFile */ false);
 	if (obstacle !== undefined) throw new DiscoError("EXEC_FAILED", `exec "${invocation.shown}": ${obstacle}`);
 }
 
 /**
- * Returns whether a signal is a request to stop. The nginx and HAProxy images use SIGQUIT and SIGUSR1 as their stop
- * signals.
+ * Returns whether a signal is a request to stop. Besides SIGTERM, this includes SIGQUIT and SIGUSR1, because the nginx
+ * and HAProxy images use those as their stop signals.
  */
 function isStopRequest(signal: NodeJS.Signals, { compat, reloadSignal }: RuntimeConfig): boolean {
 	if (compat) return false;
 	if (signal === "SIGTERM") return true;
-	return signal !== reloadSignal && (signal === "SIGQUIT" || (signal === "SIGUSR1" && isMainProcess()));
+	if (signal === reloadSignal) return false;
+	return signal === "SIGQUIT" || (signal === "SIGUSR1" && isMainProcess());
 }
 
 function writePidFile(config: RuntimeConfig): void {

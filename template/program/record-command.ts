@@ -5,10 +5,10 @@ import { prepareSession } from "./session.ts";
 
 /**
  * Implements `disco-template record [options]`: renders once without writing files, and prints the data that the
- * templates used, in the format that `test` reads. Resolves with the same exit status as `-once`.
+ * templates used, in the format that `disco-template test` reads. Resolves with the same exit status as `-once`.
  *
- * The output is as sensitive as the keys it comes from. The values of secrets are replaced unless `-show-secrets` is
- * set.
+ * The output contains the values of keys, so it is as sensitive as they are. The values of secrets are redacted unless
+ * `-show-secrets` is set.
  */
 export async function record(
 	config: RuntimeConfig,

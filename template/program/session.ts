@@ -48,8 +48,8 @@ import { createRunnerTemplate, type Unit, type UnitDependencies } from "../units
 import { vaultVariables } from "./process-secrets.ts";
 
 /**
- * The exit codes from RUNNER.md. `changes` (`-dry -diff`) and `expired` (`-once -timeout`) do not exist in
- * consul-template.
+ * The exit codes (RUNNER.md). Two of them do not exist in consul-template: `changes` means that `-dry -diff` found
+ * differences, and `expired` means that data was still missing after `-timeout`.
  */
 export const exitCodes = { changes: 2, expired: 3, interrupted: 12, usage: 13, failed: 14, configuration: 15 } as const;
 
@@ -63,7 +63,7 @@ export interface Session {
 	supervises(): boolean;
 	/** Forwards a signal to the supervised program, if it is running. */
 	forward(signal: NodeJS.Signals): void;
-	/** Removes a balancer's machine from DNS. Call it before a stop that leaves the machine unable to serve requests. */
+	/** Removes a balancer's machine from DNS. Call it before stopping if the machine will no longer serve requests. */
 	leaveDns(): Promise<void>;
 	/** Stops the supervised program and the watches, and resolves when both have stopped. */
 	stop(): Promise<void>;
@@ -84,7 +84,10 @@ export interface SessionOptions {
 /** How long `-once` waits for HAProxy's servers to match the catalog. */
 const haproxySyncTimeoutMs = 10_000;
 
-/** Consul's default limit on connections per client. disco has no such limit. */
+/**
+ * Consul's default limit on connections per client, which is used to warn about too many watches. A disco agent has no
+ * such limit.
+ */
 const consulConnectionsMax = 200;
 
 /** Disables the jitter of retry delays. consul-template has no jitter, and the recorded tests measure these delays. */
@@ -99,6 +102,7 @@ interface Dependencies {
 	readonly log: Logger;
 	readonly client: Client;
 	readonly secrets: ProcessSecrets;
+	/** Wraps a client so that a list that is empty only because of the token's permissions becomes an error. */
 	readonly checked: Source["checked"];
 	/** Undefined if the configuration has no `haproxy` blocks. */
 	readonly haproxy: Haproxy | undefined;
@@ -132,25 +136,26 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 	const { secrets } = options;
 	for (const warning of config.warnings ?? []) log.warn(warning);
 
-	// Set at the end of this function. The callbacks below may be called earlier.
+	// This is assigned at the end of this function, but the callbacks below may be called before that.
 	let session: PreparedSession | undefined;
 	const times = isAnnounced(config) && config.etcdAddress === undefined ? new ChangeTimes(nodeClock) : undefined;
 	const activity = new Activity(nodeClock);
 
-	// Only the balancer reports its activity, so the state of any other template must be polled.
+	// The announced state can be checked less often while the program is idle. Only the balancer reports when it is
+	// active, so this works only if there are no other templates.
 	const isOnlyBalancer = config.routes?.byName === false && config.templates.length === 1;
 	const tool: AnnouncedTool = {
 		...(isOnlyBalancer && { activity }),
 		name: "disco-template",
 		// Imported lazily, because most runs do not need the version and start faster without it.
 		version: async () => (await import("../../lib/version.ts")).version,
-		state: () =>
-			session === undefined
-				? { Ready: false, Summary: "starting", Files: [] }
-				: {
-						...announcedState(buildStatus(session), announcedReports(session), config.announce === "changes"),
-						...(times === undefined ? {} : { Changes: times.log.changes }),
-					},
+		state() {
+			if (session === undefined) return { Ready: false, Summary: "starting", Files: [] };
+
+			const includesDiffs = config.announce === "changes";
+			const state = announcedState(buildStatus(session), announcedReports(session), includesDiffs);
+			return times === undefined ? state : { ...state, Changes: times.log.changes };
+		},
 	};
 
 	const source = await openSource(config, hiddenEntriesLog(log), isAnnounced(config) ? tool : undefined);
@@ -237,7 +242,8 @@ function createHaproxyDriver(
 	{ config, client, checked, log, times }: Omit<Dependencies, "haproxy" | "balancer" | "secrets">,
 	variablesFor: VariablesFor,
 ): Haproxy | undefined {
-	// With only a `routes` block, the driver just decides whether a new file requires a reload.
+	// A `routes` block needs the driver even without `haproxy` blocks, because the driver decides whether a new file
+	// requires a reload.
 	if (config.haproxy.length === 0 && config.routes === undefined) return undefined;
 
 	return createHaproxy(config.haproxy, {
@@ -289,6 +295,7 @@ function createUnitDependencies(
 	variablesFor: VariablesFor,
 	print: SessionOptions["print"],
 ): UnitDependencies {
+	// With `-parse-only`, nothing is written or printed.
 	const onlyParses = config.parseOnly && !config.dry && !config.compat;
 
 	return {
@@ -309,7 +316,10 @@ function createUnitDependencies(
 	};
 }
 
-/** Creates the runner and its data sources: the watches, and other programs with the same templates (`sharing`). */
+/**
+ * Creates the runner and its two data sources: the watches, and deduplication (`sharing`), which receives data from
+ * other programs with the same templates.
+ */
 function createRunnerAndWatches(
 	deps: Dependencies,
 	units: readonly Unit[],
@@ -363,6 +373,7 @@ function createRunnerAndWatches(
 	return { health, watches, sharing, runner };
 }
 
+/** Returns the destinations of the templates that use `pkiCert`. */
 function certificateDestinations(units: readonly Unit[]): readonly string[] {
 	return units
 		.flatMap(({ members }) => members)
@@ -387,8 +398,10 @@ function createSessionWatches(
 		);
 	};
 
+	// This remembers which permission errors were already logged, so that repetitions are logged only at debug level.
 	const refusals = createRefusals();
-	// With -compat, the agent must receive exactly the requests that consul-template would send.
+	// Combining reads into fewer requests is disabled for etcd, and with -compat, because the agent must then receive
+	// exactly the requests that consul-template would send.
 	const joinsReads = !config.compat && config.etcdAddress === undefined;
 	const readClient = checked(joinsReads ? withJoinedReads(client) : client);
 
@@ -410,7 +423,7 @@ function createSessionWatches(
 
 	const createSecretListener = (dependency: Dependency): SecretListener => ({
 		onValue(value) {
-			health.answered(dependency.id);
+			health.succeeded(dependency.id);
 			runner().confirmed(dependency.id, true);
 			receive(dependency, value);
 		},
@@ -442,12 +455,13 @@ function createSessionWatches(
 		onAbsent: ({ id }) => health.absent(id),
 		onValue(dependency, value, index) {
 			const { id, secret, server } = dependency;
+			// Only responses from the agent are timed. `server` is set for other sources, such as Nomad.
 			if (server === undefined) times?.received(id, index);
 			if (secret !== undefined) secrets.redactor.add(id, value, secret);
 			receive(dependency, value);
 		},
 		onAnswer({ id }) {
-			health.answered(id);
+			health.succeeded(id);
 			refusals.answered(id);
 			runner().confirmed(id, true);
 		},
@@ -472,6 +486,7 @@ function createSessionWatches(
 	return withSecrets(watches, secrets, createSecretListener, certificatePaths);
 }
 
+/** Returns a client that combines concurrent reads of keys and services into fewer requests. */
 function withJoinedReads(client: Client): Client {
 	return {
 		...client,
@@ -503,8 +518,8 @@ function createSessionSharing(
 }
 
 /**
- * Excludes groups from sharing, so that each program queries their data itself. The positions of groups come after
- * those of the templates.
+ * Excludes groups from deduplication, so that each program queries their data itself. In the runner's list, groups come
+ * after the `templateCount` standalone templates.
  */
 function withoutGroups(sharing: Sharing, templateCount: number): Pick<Sharing, "leads" | "publish"> {
 	return {
@@ -580,6 +595,10 @@ async function resolveExitStatus(
 	return end.kind === "done" && program.started() ? program.ended : 0;
 }
 
+/**
+ * Returns the templates' reports for the agent. The cause of a change is redacted, because a dependency's ID may be
+ * derived from a secret.
+ */
 function announcedReports({ runner, secrets }: PreparedSession) {
 	return runner.report().map((report) => ({ ...report, cause: report.cause && secrets.redactor.redact(report.cause) }));
 }
@@ -616,8 +635,8 @@ function waitLines(waits: readonly Waiting[], getReason: (id: string) => Reason)
 }
 
 /**
- * Returns the reason why the data of a dependency is missing. HAProxy's server lines come from the driver, not from a
- * watch.
+ * Returns the reason why the data of a dependency is missing. The HAProxy driver is checked first, because it is the
+ * source of server lines and knows why they are missing.
  */
 function reasonFor(id: string, health: WatchHealth, haproxy: Haproxy | undefined): Reason {
 	const text = haproxy?.waitsFor(id);

@@ -19,7 +19,7 @@ const forwardedSignals: readonly NodeJS.Signals[] = [
 
 /** Creates a queue of signals, so that no signal is lost while another one is being handled. */
 export function createSignals({ killSignal, reloadSignal }: RuntimeConfig) {
-	// No program can handle SIGKILL and SIGSTOP.
+	// Leave out SIGKILL and SIGSTOP, because no program can handle them.
 	const configuredSignals = [killSignal, reloadSignal].flatMap((signal) =>
 		signal === "SIGKILL" || signal === "SIGSTOP" ? [] : (signal ?? []),
 	);
@@ -38,11 +38,13 @@ export function createSignals({ killSignal, reloadSignal }: RuntimeConfig) {
 	};
 
 	const removers = [...handled].map((signal) => onSignal(signal, receive));
-	// Signal handlers alone do not keep the process alive, and a program whose templates use no data has nothing else to
-	// wait for.
+	// This timer keeps the process alive. Signal handlers alone do not, so a program whose templates use no data would
+	// otherwise exit immediately.
 	const keepAlive = setInterval(() => {}, 2 ** 30);
 
 	return {
+		// Resolves with the next signal. Calls share one promise until it arrives, so a promise that loses a race does not
+		// swallow a signal.
 		next(): Promise<NodeJS.Signals> {
 			const first = queue.shift();
 			if (first !== undefined) return Promise.resolve(first);

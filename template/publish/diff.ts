@@ -9,6 +9,7 @@ const contextLines = 3;
  */
 const editsMax = 2_000;
 
+/** One line of a diff: unchanged (` `), removed (`-`) or added (`+`). */
 interface Edit {
 	readonly kind: " " | "-" | "+";
 	readonly line: string;
@@ -30,13 +31,16 @@ function diffHeader(name: string, before: string | undefined, after: string | un
 	return `--- ${before === undefined ? "/dev/null" : name}\n+++ ${after === undefined ? "/dev/null" : name}\n`;
 }
 
-/** Limits for an excerpt. Large texts are not compared in full, because that would block the program. */
+/**
+ * The maximum number of differing lines, and of characters, that are compared for an excerpt. Comparing large texts in
+ * full would block the program.
+ */
 const excerptEditsMax = 100;
 const excerptLength = 65_536;
 
 /**
- * Returns the first `count` lines of `unifiedDiff`. It works for texts of any length, because it reads little more than
- * it shows.
+ * Returns the first `count` lines of the diff that `unifiedDiff` would return. It is fast for texts of any length,
+ * because it compares only a window that starts just before the first difference.
  */
 export function changeExcerpt(name: string, before: string | undefined, after: string, count: number): string {
 	const from = lineAbove(before ?? "", commonPrefixLength(before ?? "", after), contextLines);
@@ -46,11 +50,13 @@ export function changeExcerpt(name: string, before: string | undefined, after: s
 	const edits = editsBetween(splitLines(visiblePart(before ?? "")), splitLines(visiblePart(after)), excerptEditsMax);
 	const text = excerpt(diffHeader(name, before, after) + formatHunks(edits, skippedLines), count);
 
+	// If the texts continue beyond the window, the number of remaining lines is unknown.
 	const isTruncated = Math.max(before?.length ?? 0, after.length) - from > excerptLength;
 	return isTruncated ? text.replace(/^\.\.\. \d+ more lines$/m, "... and more") : text;
 }
 
 function commonPrefixLength(left: string, right: string): number {
+	// Compare whole blocks first, because that is much faster than comparing single characters.
 	const step = 4_096;
 	let at = 0;
 	while (at + step <= left.length && left.slice(at, at + step) === right.slice(at, at + step)) at += step;
@@ -66,7 +72,10 @@ function lineAbove(text: string, at: number, lines: number): number {
 	return start;
 }
 
-/** Returns the text without its last line if that line was cut off. */
+/**
+ * Takes a slice of a text of `fullLength` characters. If the slice ends before the text does, removes its incomplete
+ * last line.
+ */
 function wholeLines(text: string, fullLength: number): string {
 	return text.length < fullLength ? text.slice(0, text.lastIndexOf("\n") + 1) : text;
 }
@@ -86,6 +95,10 @@ function splitLines(text: string): readonly string[] {
 	return last === "" || last === undefined ? lines : [...lines, `${last}\n\\ No newline at end of file`];
 }
 
+/**
+ * Returns the edits that turn `before` into `after`. The common prefix and suffix are excluded from the expensive
+ * comparison.
+ */
 function editsBetween(before: readonly string[], after: readonly string[], maxEditLength = editsMax): readonly Edit[] {
 	let start = 0;
 	while (start < before.length && start < after.length && before[start] === after[start]) start++;
@@ -108,7 +121,7 @@ function replaceAllLines(removed: readonly string[], added: readonly string[]): 
 	return [...removed.map((line): Edit => ({ kind: "-", line })), ...added.map((line): Edit => ({ kind: "+", line }))];
 }
 
-/** Returns undefined if more than `maxEditLength` lines differ. */
+/** Returns the shortest list of edits, or undefined if more than `maxEditLength` lines differ. */
 function shortestEdits(before: string[], after: string[], maxEditLength: number): readonly Edit[] | undefined {
 	return diffArrays(before, after, { maxEditLength })?.flatMap(({ added, removed, value }) => {
 		const kind = added ? "+" : removed ? "-" : " ";
@@ -116,6 +129,10 @@ function shortestEdits(before: string[], after: string[], maxEditLength: number)
 	});
 }
 
+/**
+ * Groups the edits into hunks with context lines. `linesBefore` is the number of lines in the file before the first
+ * edit.
+ */
 function formatHunks(edits: readonly Edit[], linesBefore = 0): string {
 	const parts: string[] = [];
 	let oldLine = 1 + linesBefore;
@@ -126,7 +143,8 @@ function formatHunks(edits: readonly Edit[], linesBefore = 0): string {
 		const first = edits.findIndex(({ kind }, index) => index >= position && kind !== " ");
 		if (first < 0) break;
 
-		// The hunk continues until a run of unchanged lines is too long for the context of its neighbors to touch.
+		// Find the last change of this hunk. Two changes share a hunk if they are so close that their context lines would
+		// touch.
 		const start = Math.max(position, first - contextLines);
 		let end = first;
 		for (let index = first, unchangedLines = 0; index < edits.length && unchangedLines <= 2 * contextLines; index++) {

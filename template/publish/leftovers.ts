@@ -11,9 +11,9 @@ export interface Leftovers {
 	remove(destination: string): Promise<void>;
 }
 
-/** Creates the cleaner. A program needs only one. */
+/** Creates the object that removes leftover files. A program needs only one. */
 export function createLeftovers(onRemoved: (path: string) => void): Leftovers {
-	/** For each directory, its temporary files by the name of their destination. */
+	/** The leftover temporary files in each directory, grouped by the name of their destination. */
 	const dirs = new Map<string, Promise<Map<string, string[]>>>();
 
 	return {
@@ -41,7 +41,8 @@ export function createLeftovers(onRemoved: (path: string) => void): Leftovers {
 }
 
 /**
- * Lists the leftover temporary files in a directory. Returns none if it cannot be read, because it may not exist yet.
+ * Lists the leftover temporary files in a directory, grouped by the name of their destination. An unreadable directory
+ * counts as empty, because it may not exist yet.
  */
 async function temporaryFiles(dir: string): Promise<Map<string, string[]>> {
 	const found = new Map<string, string[]>();

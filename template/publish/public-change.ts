@@ -10,8 +10,9 @@ const lengthMax = 16_000;
 type WrittenFile = Pick<PreparedFile, "destination" | "previous" | "worldReadable">;
 
 /**
- * Returns a function that describes the changes to files, for display in the web UI. Files that are not world-readable
- * are omitted, because they may contain secrets. The diff is computed on the first call.
+ * Returns a function that returns the diffs of the changed files, for display in the web UI. Files that are not
+ * world-readable are omitted, because they may contain secrets. The diffs are computed on the first call and then
+ * cached.
  */
 export function publicChange(
 	changed: readonly WrittenFile[],
@@ -25,7 +26,7 @@ export function publicChange(
 			.flatMap(({ destination, previous }) => {
 				const before = previous === undefined ? undefined : textOfBytes(previous);
 				const after = texts.find((file) => file.destination === destination)?.text ?? "";
-				// The text is unchanged if only the file's owner has changed.
+				// A file can be listed as changed with the same text, if only its owner or mode has changed.
 				return before === after ? [] : [changeExcerpt(destination, before, after, linesMax)];
 			})
 			.join("\n")

@@ -20,17 +20,21 @@ export interface Publication {
 	rollBack(): Promise<void>;
 }
 
-/** The files that this program has written. Allows checking that a file is unchanged without reading it. */
+/**
+ * The files that this program has written, by destination. `stamp` is derived from a file's metadata, so it shows
+ * whether the file is unchanged without reading it.
+ */
 export type FileCache = Map<string, { readonly text: string; readonly stamp: string; readonly isStream: boolean }>;
 
 /**
- * The number of files that are compared and written concurrently, because most of the time is spent waiting for the
- * disk.
+ * The number of files that are compared and written concurrently. Concurrency helps because most of the time is spent
+ * waiting for the disk.
  */
 const concurrency = 16;
+
 /**
- * The number of files that are renamed before yielding to other work. A group has fewer files, so it is renamed without
- * interruption.
+ * The number of files that are renamed before yielding to the event loop. Template groups have fewer files than this,
+ * so they are renamed without interruption.
  */
 const renamesPerBatch = 256;
 
@@ -50,6 +54,7 @@ export async function publishFiles(
 	cache: FileCache = new Map(),
 	beforeReplace?: (changing: readonly PreparedFile[]) => Promise<void>,
 ): Promise<Publication> {
+	// The prepared files, at the same positions as in `files`. Unchanged files leave gaps.
 	const inOrder: ({ readonly file: PreparedFile; readonly published: PublishedFile } | undefined)[] = [];
 	const swapped: PreparedFile[] = [];
 
@@ -68,13 +73,14 @@ export async function publishFiles(
 		for (const { file } of prepared) await file.backUp();
 		await beforeReplace?.(prepared.map(({ file }) => file));
 
+		// Rename the files back to back, so that a reader that opens several of them rarely sees a mix of old and new ones.
 		for (const { file } of prepared) {
 			await file.place();
-			// Rename the files back to back, so that a reader that opens several of them rarely sees a mix of old and new
-			// ones.
-			if (swapped.push(file) % renamesPerBatch === 0) await new Promise((resolve) => setImmediate(resolve));
+			swapped.push(file);
+			if (swapped.length % renamesPerBatch === 0) await new Promise((resolve) => setImmediate(resolve));
 		}
 
+		// `settle` makes the renames in a directory durable, so it is needed for only one file per directory.
 		const dirs = new Map(prepared.map(({ file }) => [dirname(file.temporary), file]));
 		for (const file of dirs.values()) await file.settle();
 	} catch (error) {
@@ -108,6 +114,7 @@ async function cachedIfUnchanged({ settings }: PublishedFile, cache: FileCache) 
 	if (entry === undefined) return undefined;
 
 	const current = await readStamp(settings.destination);
+	// The stamp is ignored for a device or pipe, because its metadata does not reflect what was written to it.
 	if (current === undefined || (entry.stamp !== current.stamp && !entry.isStream)) return undefined;
 
 	const { text } = entry;

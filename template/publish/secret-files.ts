@@ -2,8 +2,8 @@ import type { Logger } from "../../lib/log/index.ts";
 import type { Template } from "../runner/index.ts";
 
 /**
- * Tracks which templates have used a secret. A template stays marked permanently, because each diff includes its
- * previous file.
+ * Tracks which templates have used a secret, so that their files are not shown in diffs. A template stays marked even
+ * if it stops using secrets, because a diff also shows the previous file, which may still contain them.
  */
 export class SecretFiles {
 	readonly #templates: readonly Template[];
@@ -32,7 +32,8 @@ export class SecretFiles {
 		};
 	}
 
-	has(position: number): boolean {
+	/** Returns whether the template at `position` has ever used a secret. */
+	hasUsedSecret(position: number): boolean {
 		return this.#marked.has(position);
 	}
 

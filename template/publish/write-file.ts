@@ -30,7 +30,7 @@ export interface PreparedFile {
 	readonly destination: string;
 	/** Whether the destination is a device or a pipe. */
 	readonly isStream: boolean;
-	/** Path of the new content until `swap`. */
+	/** The path of the temporary file that holds the new content until `swap`. */
 	readonly temporary: string;
 	/** The previous content of the destination, or undefined if the file did not exist. */
 	readonly previous: Uint8Array | undefined;
@@ -40,9 +40,14 @@ export interface PreparedFile {
 	 * Replaces the destination atomically, by calling `backUp`, `place` and `settle`. Error: `DESTINATION_UNWRITABLE`.
 	 */
 	swap(): Promise<void>;
-	/** The three steps of `swap`. They are exposed so that several files can be replaced almost simultaneously. */
+	/**
+	 * Step 1 of `swap`: keeps the old file as `.bak`, if that is configured. The three steps are exposed so that several
+	 * files can be replaced almost simultaneously.
+	 */
 	backUp(): Promise<void>;
+	/** Step 2 of `swap`: moves the new file to the destination. */
 	place(): Promise<void>;
+	/** Step 3 of `swap`: syncs the directory, so that the change survives a crash. */
 	settle(): Promise<void>;
 	/** Removes the new file and leaves the destination unchanged. */
 	discard(): Promise<void>;
@@ -81,7 +86,8 @@ export async function wouldChange(settings: WriteSettings, content: Uint8Array):
  * Writes the new file next to its destination. Returns undefined if the destination already has the desired content and
  * owner. An existing file keeps its mode and owner unless the template sets them.
  *
- * Pass the existing destination as `known` if its content is already known to differ, so that it is not read.
+ * If the caller already knows that the destination has different content, it can pass that file as `knownExisting`,
+ * which avoids reading it.
  *
  * Errors name the destination and leave the old file unchanged: `DESTINATION_MISSING`, `DESTINATION_UNWRITABLE`,
  * `USER_UNKNOWN`, `GROUP_UNKNOWN`.
@@ -146,6 +152,10 @@ export async function prepareFile(
 	};
 }
 
+/**
+ * Resolves the destination, following symlinks. With `-compat`, a symlink to a file is replaced instead of followed, as
+ * in consul-template.
+ */
 function resolveTarget({ destination, compat }: WriteSettings): Destination {
 	try {
 		const target = resolveDestination(destination);
@@ -160,11 +170,14 @@ async function compareWithExisting(settings: WriteSettings, { isStream }: Destin
 	const { destination, mode, compat } = settings;
 	const existing = destination === "" || isStream ? undefined : await readExisting(destination);
 
-	// Windows has no permission bits.
-	const sameMode = mode === undefined || mode === existing?.mode || compat === true || process.platform === "win32";
+	// The mode is not compared with -compat, or on Windows, which has no permission bits.
+	const ignoresMode = mode === undefined || compat === true || process.platform === "win32";
+	const sameMode = ignoresMode || mode === existing?.mode;
 	const owner = desiredOwner(settings, existing);
 	const sameOwner = owner === undefined || (owner.uid === existing?.uid && owner.gid === existing.gid);
-	return { existing, owner, same: existing !== undefined && sameOwner && sameMode && existing.bytes.equals(content) };
+
+	const same = existing !== undefined && sameOwner && sameMode && existing.bytes.equals(content);
+	return { existing, owner, same };
 }
 
 function throwUnwritable(destination: string, error: unknown): never {
@@ -193,6 +206,10 @@ async function readExisting(destination: string): Promise<(ExistingFile & { read
 	}
 }
 
+/**
+ * Returns the owner that the template configures, or undefined if it sets neither `user` nor `group`. If it sets only
+ * one of them, the other comes from the existing file, or else from this process.
+ */
 function desiredOwner(settings: WriteSettings, existing: ExistingFile | undefined) {
 	if (settings.user === undefined && settings.group === undefined) return undefined;
 	return {
@@ -202,8 +219,8 @@ function desiredOwner(settings: WriteSettings, existing: ExistingFile | undefine
 }
 
 /**
- * Returns the owner to set. An existing file keeps its owner only if we run as root, because only root can change
- * owners.
+ * Returns the `owner` option for writing the new file. Without a configured owner, the new file gets the owner of the
+ * existing one, but only if we run as root, because only root can change owners.
  */
 function ownerOption(
 	owner: { readonly uid: number; readonly gid: number } | undefined,
@@ -238,7 +255,7 @@ async function backUp(path: string, backup: string, { content, mode }: ExistingF
 		if (errorCode(error) !== "ENOENT") throw error;
 	});
 
-	// A mounted file cannot be linked, and some file systems have no hard links.
+	// Fall back to a copy, because a bind-mounted file cannot be linked, and some file systems have no hard links.
 	await link(path, backup).catch(() => writeFileAtomic(backup, content(), { mode }));
 }
 

@@ -1,14 +1,17 @@
-/** One file of a bundle. */
+/**
+ * One file of a bundle. A bundle is a single text that encodes all files of a template group or of a `for_each`
+ * template.
+ */
 export interface BundledFile {
-	/** Index of the template in the group. */
+	/** The index within its group of the template that produced this file. */
 	readonly member: number;
 	readonly destination: string;
 	readonly text: string;
 }
 
 /**
- * Combines several files into one text, because the runner compares, delays and writes texts without knowing what they
- * contain.
+ * Encodes several files as a bundle. This is needed because the runner handles exactly one text per template, which it
+ * compares, delays and writes without knowing what it contains.
  */
 export function bundleText(files: readonly BundledFile[]): string {
 	return JSON.stringify(files.map(({ member, destination, text }) => [member, destination, text]));

@@ -7,7 +7,10 @@ export function fieldAdvice(name: string, known: readonly string[]): string {
 	return suggestion === undefined ? `the available fields are ${known.join(", ")}` : `did you mean ${suggestion}?`;
 }
 
-/** Appends that advice to the error of a Go template, if the error is about an unknown field. */
+/**
+ * Appends the result of `fieldAdvice` to the error of a Go template, if any error in its chain of causes is about an
+ * unknown field.
+ */
 export function addFieldAdvice(error: Error): void {
 	for (let { cause } = error; cause instanceof Error; { cause } = cause) {
 		if (cause instanceof UnknownField) error.message += `; ${fieldAdvice(cause.field, cause.known)}`;

@@ -8,23 +8,29 @@ import type { Template } from "../runner/index.ts";
 import { type BundledFile, bundleText } from "./bundle.ts";
 import type { Renderer } from "./renderer.ts";
 
-/** Name of the function that collects the pipeline's elements; it cannot conflict with a user's function. */
+/**
+ * The name of the internal template function that collects the elements of the `for_each` pipeline. The prefix keeps it
+ * from conflicting with other functions.
+ */
 const collector = "disco_element";
 
 /**
- * File systems allow names of 255 bytes, and the name of a temporary file is 26 bytes longer than that of its
- * destination.
+ * The maximum length of a file name. File systems allow 255 bytes, but the name of a temporary file is 26 bytes longer
+ * than that of its destination.
  */
 const nameBytesMax = 229;
-/** Linux allows paths of 4,095 bytes. */
+/**
+ * The maximum length of a path. Linux allows 4,095 bytes, and this leaves room for the longer name of a temporary file.
+ */
 const pathBytesMax = 4_000;
 
 /**
- * Returns the directory that contains all files of a destination with template actions. This is the text before the
- * first action, up to its last slash.
+ * Returns the directory that contains all files of a destination pattern. This is the text before the first template
+ * action, up to its last slash: `/etc/sites` for `/etc/sites/{{ .Name }}.conf`.
  */
 export function fixedDir(destination: string): string {
 	const fixed = destination.split("{{", 1)[0] ?? "";
+	// The `x` stands for the variable part, because `dirname` would ignore a trailing slash.
 	return dirname(`${fixed}x`);
 }
 
@@ -108,8 +114,8 @@ function isTooLong(path: string): boolean {
 }
 
 /**
- * Checks that all destinations are inside the fixed directory and that no two are the same file. Destinations can
- * contain names from the catalog, which other people control.
+ * Checks that all destinations are inside the pattern's fixed directory and that no two are the same file. This is
+ * needed because destinations can contain names from the catalog, which other people control.
  */
 function checkDestinations(name: string, pattern: string, files: readonly BundledFile[]): void {
 	const dir = resolve(fixedDir(pattern));

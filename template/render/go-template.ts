@@ -41,6 +41,8 @@ export async function loadGoTemplate(
 
 	const { leftDelimiter, rightDelimiter } = config;
 	const syntax = { functions, leftDelimiter, rightDelimiter };
+	// Parse each partial separately, so that one with a syntax error can be left out instead of failing the whole
+	// template.
 	for (const partial of isolates ? partials : []) {
 		try {
 			parse({ ...syntax, name: partial.name, text: partial.text });
@@ -71,13 +73,14 @@ export async function loadGoTemplate(
 			budget = newBudget();
 			const withContext = <T>(run: () => T): T => withErrorPrefix(`${name}: execute`, "TEMPLATE_EXECUTE", run);
 			const execution = withContext(() => parsed.start({ ...options, data, budget }));
+			// Execute in time slices, so that a large template does not block the event loop.
 			while (!withContext(() => execution.advance(pacer.due))) await pacer.rest();
 			return execution.output();
 		},
 	};
 }
 
-/** Runs a function, and rethrows its error with this code and with `where` as a prefix. */
+/** Runs a function and rethrows any error as a `DiscoError` with this code, and with `prefix` before its message. */
 function withErrorPrefix<T>(where: string, code: string, run: () => T): T {
 	try {
 		return run();

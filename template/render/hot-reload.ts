@@ -18,12 +18,12 @@ export interface SourceWatch {
 }
 
 /**
- * Reloads a template when its source or one of its partials is written (for Handlebars, any file in the same
- * directory).
+ * Reloads a template when its source or one of its partials is written (for Handlebars, also any `.hbs` file in the
+ * same directory).
  *
  * If the new text is empty or has a syntax error, the problem is logged and the old template stays active. The old
- * template also stays active if its file is removed. A valid template that renders a bad file is caught by the
- * template's limits and check.
+ * template also stays active if its file is removed. A valid template that renders a bad file is not detected here, but
+ * by the template's limits and check command.
  */
 export function watchSources(
 	templates: readonly Replaceable[],
@@ -49,8 +49,12 @@ export function watchSources(
 		try {
 			const template = await load(entry.config);
 			const isSame = template.text === entry.current().text;
+			// A Go template's text includes its partials, so equal texts mean that nothing has changed. That is not true for
+			// Handlebars.
 			if (isSame && entry.config.engine === "go") return;
-			if (/^(?:\0|$)/.test(template.text)) {
+			// The text consists of the source and then its partials, separated by NUL characters.
+			const isSourceEmpty = /^(?:\0|$)/.test(template.text);
+			if (isSourceEmpty) {
 				log.warn(`${name} is empty; keeping the previous template`);
 				return;
 			}
@@ -59,7 +63,8 @@ export function watchSources(
 			if (!(isStartupCheck && isSame)) log.info(`reloaded ${name}`);
 			reloaded();
 		} catch (error) {
-			// The runner reports a template that has never been loaded.
+			// An empty text means that the template has never been loaded. The runner already reports that error, so do not
+			// log it twice.
 			if (isStartupCheck && entry.current().text === "") return;
 			log.error(`${errorMessage(error)}; keeping the previous template`);
 		}
@@ -71,7 +76,8 @@ export function watchSources(
 		const stamps = templates.map(readStamp);
 		startupCheck = setTimeout(() => {
 			// Skip sources that are still being written, because they trigger an event when they are complete.
-			for (const [at, entry] of templates.entries()) if (readStamp(entry) === stamps[at]) void reload(entry, true);
+			for (const [at, entry] of templates.entries())
+				if (readStamp(entry) === stamps[at]) void reload(entry, /* isStartupCheck */ true);
 		}, stableMs);
 	});
 

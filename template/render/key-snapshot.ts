@@ -9,12 +9,14 @@ const operationsMax = 64;
 
 /**
  * Reads several keys in one transaction, so that their values are consistent, and returns them by dependency ID.
- * Without this, a group could be rendered with only half of a change, because the watches of two keys deliver their
- * values one after the other.
+ * Without this, a template group could be rendered with only half of a change, because the watches of two keys deliver
+ * their values one after the other.
  *
- * Returns undefined if a key was created or deleted in the meantime, which its watch will report. With more than 64
- * keys, or if the request fails, returns an empty map. Nothing is compared in that case, because inconsistent files are
- * better than no files.
+ * `valueFor` returns the value that a watch has delivered, or null if the key does not exist. If a key has been created
+ * or deleted since, the result is undefined, and the key's watch will report the change.
+ *
+ * With more than 64 keys, or if the request fails, the result is an empty map. The caller then has nothing to compare
+ * and writes its files anyway, because inconsistent files are better than no files.
  */
 export async function keySnapshot(
 	client: Client,

@@ -7,7 +7,7 @@ import { bytesOfText } from "../gotmpl/index.ts";
 /** A new file that has not replaced its destination yet. */
 export interface Candidate {
 	readonly destination: string;
-	/** Its current path. */
+	/** The path of the temporary file that holds the new content. */
 	readonly temporary: string;
 	/** Its content as text (`textOfBytes`). */
 	readonly text: string;
@@ -40,6 +40,7 @@ export async function checkLimits(
 	}
 
 	if (limits.check === undefined) return;
+	// Substitute the path of the temporary file into the check command.
 	const command = withSource(limits.check, temporary);
 	await runCommand(command, { environment, timeoutMs: limits.checkTimeoutMs, capture: true }).catch((error: unknown) =>
 		reject(`check: ${errorMessage(error)}`, error),

@@ -19,10 +19,11 @@ const handlebarsExtensions: ReadonlySet<string> = new Set([".hbs", ".handlebars"
 const filesMax = 1_000;
 
 /**
- * Returns the files in a template's `partials` that are written in the template's language, sorted by path.
+ * Reads the files that match a template's `partials` globs and are written in the same language as the template (Go or
+ * Handlebars), sorted by path.
  *
  * Error: `TEMPLATE_SOURCE`, if a file cannot be read, a path without wildcards does not exist, or two files have the
- * same name. With `onUnreadable`, a file that cannot be read is skipped instead.
+ * same name. If `onUnreadable` is set, an unreadable file is reported to it and skipped instead.
  */
 export function readPartials(
 	{ partials, engine }: Pick<TemplateConfig, "partials" | "engine">,
@@ -51,7 +52,10 @@ export function readPartials(
 	});
 }
 
-/** Returns whether one of the globs matches the path. Both must use the same form, for example absolute paths. */
+/**
+ * Returns whether one of the globs matches the path. The globs and the path must either all be absolute, or all be
+ * relative to the same directory.
+ */
 export function isPartial(partials: readonly string[], path: string): boolean {
 	return partials.some(
 		(glob) => dirname(glob) === dirname(path) && globExpression(basename(glob), "shell").test(basename(path)),

@@ -16,11 +16,11 @@ export interface Ownership {
 }
 
 /**
- * Opens the record of the files that one template owns. The record is `.disco-template-HASH.json` in the fixed
- * directory of the destination `pattern`. HASH is derived from the pattern, so that several templates can share a
- * directory.
+ * Opens the record of the files that one template owns. The record is the file `.disco-template-HASH.json`, in the
+ * directory that contains all files of the destination `pattern`. HASH is derived from the pattern, so that several
+ * templates can share a directory.
  *
- * An existing file with different content becomes owned when the template writes it. Error: `DESTINATION_UNWRITABLE`.
+ * If the template overwrites a file that already existed, that file becomes owned too. Error: `DESTINATION_UNWRITABLE`.
  */
 export function createOwnership(pattern: string): Ownership {
 	const dir = resolve(fixedDir(pattern));
@@ -90,7 +90,7 @@ async function readRecord(recordPath: string): Promise<readonly string[]> {
 		const paths: unknown = JSON.parse(text);
 		if (Array.isArray(paths) && paths.every((path) => typeof path === "string")) return paths;
 	} catch {
-		// The error is thrown below.
+		// Invalid JSON results in the same error as JSON of the wrong shape, which is thrown below.
 	}
 	throw new DiscoError("DESTINATION_UNWRITABLE", `${recordPath} is not a list of files; delete it to start a new list`);
 }

@@ -6,7 +6,10 @@ import type { FunctionContext } from "../functions/index.ts";
 import type { GoValue, Reads } from "../gotmpl/index.ts";
 import type { Lookup, Rendering } from "../runner/index.ts";
 
-/** The dependencies of templates in both languages. */
+/**
+ * The objects and settings that are needed to render a template, whether it is written in Go's language or in
+ * Handlebars.
+ */
 export interface RenderingDependencies {
 	readonly environment: Readonly<Record<string, string | undefined>>;
 	readonly nowMs: () => number;
@@ -16,8 +19,8 @@ export interface RenderingDependencies {
 	readonly haproxyServers?: ((backend: string) => Dependency) | undefined;
 	readonly routes?: FunctionContext["routes"];
 	/**
-	 * Whether a partial is prevented from failing or delaying its template. A balancer sets this, because it substitutes
-	 * partials that fail.
+	 * If set, a partial that fails or is waiting for data does not fail or delay the template that includes it. A
+	 * balancer sets this, because it uses a fallback for such partials.
 	 */
 	readonly isolatesPartials?: boolean;
 	/** If set, functions must not write files. */
@@ -32,27 +35,33 @@ export interface Place {
 	readonly column: number;
 }
 
-/** An offset in a file other than the template's source. */
+/** A position in a partial, as an offset in its text. */
 interface PartialPlace {
 	readonly offset: number;
 	readonly source: { readonly path: string; readonly text: string };
 }
 
+/** Where a template calls a function. A plain number is an offset in the template's own source. */
 type AnyPlace = Place | PartialPlace | number;
 
 /** The maximum number of warnings that are remembered in order to log each only once. */
 const warnedMax = 10_000;
 
-/** Records which data an execution uses, and provides the data that has arrived. */
+/**
+ * Connects the functions of a template to the runner's data. It provides the data that has arrived, and records which
+ * dependencies each execution uses, which of them are missing, and where they are used.
+ */
 export interface Recorder {
 	/** Context for `createFunctions`. */
 	readonly context: FunctionContext;
 	/**
-	 * Called before the template calls a function at `place`, so that the function's dependencies are attributed to that
-	 * position.
+	 * Called before the template calls a function at `position`, so that the function's dependencies are attributed to
+	 * that position.
 	 */
 	called(place: AnyPlace): void;
-	/** Records which data a part of an execution reads. */
+	/**
+	 * Records which data a loop iteration reads, so that its output can be cached for as long as that data is unchanged.
+	 */
 	readonly reads: Omit<Reads, "isRead">;
 	/** Runs one execution. Executions must not overlap. */
 	render(lookup: Lookup, execute: () => string | Promise<string>): Promise<Rendering>;
@@ -71,8 +80,8 @@ export function createRecorder(
 ): Recorder {
 	let lookup: Lookup = () => undefined;
 	/**
-	 * The dependencies of this execution and the previous one, by ID. The map is reused, because most executions have the
-	 * same dependencies.
+	 * The dependencies of this execution and the previous one, by ID. The map is reused instead of rebuilt, because most
+	 * executions have the same dependencies as the previous one.
 	 */
 	const uses = new Map<string, Use>();
 	let execution = 0;
@@ -83,6 +92,7 @@ export function createRecorder(
 	let recordedReads: RecordedRead[] | undefined;
 	const warned = new BoundedMap<string, true>({ entriesMax: warnedMax });
 
+	// Returns the value of a dependency, or undefined if it has not arrived, and records that this execution uses it.
 	function data(dependency: Dependency): unknown {
 		const { id } = dependency;
 		const use = uses.get(id);
@@ -101,6 +111,8 @@ export function createRecorder(
 		return received?.value;
 	}
 
+	// Runs a partial and returns its text, or the reason why it has none. The partial's errors and missing data do not
+	// affect the including template.
 	function isolated(run: () => string): ReturnType<NonNullable<FunctionContext["isolated"]>> {
 		const outer = missing;
 		missing = new Map(outer);
@@ -136,13 +148,15 @@ export function createRecorder(
 				deps.log.warn(text);
 			},
 			dataInUse: (dependency) => (uses.get(dependency.id)?.execution === execution ? data(dependency) : undefined),
+			// A write to Vault that has not returned yet does not count as missing data here.
 			hasMissingData: () => [...missing.values()].some(({ vault }) => vault?.data === undefined),
+			// Checks whether the text appears as a string literal in the template's source.
 			isWritten: (text) => options.text.includes(`"${text}"`) || options.text.includes(`\`${text}\``),
 			execute(name, given) {
 				try {
 					return options.executeNamed(name, given);
 				} finally {
-					// The other template may call any function, so the part that executed it must not be cached.
+					// The other template may call any function, so the loop iteration that executed it must not be cached.
 					recordedReads = undefined;
 				}
 			},
@@ -168,8 +182,8 @@ export function createRecorder(
 				return true;
 			},
 		},
-		async render(received, execute) {
-			lookup = received;
+		async render(currentLookup, execute) {
+			lookup = currentLookup;
 			execution++;
 			used = [];
 			missing = new Map();
@@ -177,6 +191,7 @@ export function createRecorder(
 			recordedReads = undefined;
 
 			const result = await tryExecute(execute);
+			// Forget the dependencies that this execution no longer used.
 			if (uses.size > used.length) for (const [id, use] of uses) if (use.execution !== execution) uses.delete(id);
 
 			return {
@@ -197,7 +212,7 @@ export function createRecorder(
 	};
 }
 
-/** The last execution that used a dependency, and the position of its first use in that execution. */
+/** The number of the last execution that used a dependency, and the position of its first use in that execution. */
 interface Use {
 	execution: number;
 	place: AnyPlace;
@@ -207,6 +222,7 @@ interface Use {
 interface RecordedRead {
 	readonly dependency: Dependency;
 	readonly place: AnyPlace;
+	/** Whether the dependency's data had arrived. */
 	readonly received: boolean;
 	readonly value: unknown;
 }

@@ -2,8 +2,8 @@ import { Redactor, redacted } from "../../lib/secrets/redactor.ts";
 import type { Lookup, Rendering } from "../runner/index.ts";
 
 /**
- * Removes secrets from the error of an execution that used any. Everything that the error's reason quotes is removed as
- * well, because one function may have transformed a secret before another function failed.
+ * Removes secrets from the error of an execution that used any. All quoted text in the error's reason is masked as
+ * well, because one function may have transformed a secret, making it unrecognizable, before another function failed.
  */
 export function redactError(error: Error, { used }: Rendering, lookup: Lookup): void {
 	const secrets = used.filter(({ secret }) => secret !== undefined);
@@ -12,7 +12,9 @@ export function redactError(error: Error, { used }: Rendering, lookup: Lookup): 
 	const redactor = new Redactor();
 	for (const dependency of secrets) redactor.add(dependency.id, lookup(dependency)?.value, dependency.secret);
 
+	// Go's errors have the form `... at <SOURCE EXCERPT>: REASON`.
 	const [, place = "", reason = error.message] = /^(.*? at <.*?>: )(.*)$/s.exec(error.message) ?? [];
+	// The name of a missing map key is not masked, because the user needs it to fix the template.
 	const quotesKeyName = /^(?:map has|nil data;) no entry for key/.test(reason);
 	const maskedReason = quotesKeyName
 		? reason
@@ -20,6 +22,7 @@ export function redactError(error: Error, { used }: Rendering, lookup: Lookup): 
 				.replace(/(?<![a-z])(["'`]).*["'`]/s, `$1${redacted}$1`)
 				.replace(/(iterate over|non-comparable types?) .*/s, `$1 ${redacted}`);
 
-	// The error's location quotes the source, which may contain the arguments of a write to Vault.
+	// The location quotes the source, which may contain the `name=value` arguments of a write to Vault, so mask those
+	// values too.
 	error.message = place.replace(/"([\w-]+)=(?:[^"\\]|\\.)*"/g, `"$1=${redacted}"`) + redactor.redact(maskedReason);
 }

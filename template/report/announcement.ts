@@ -4,8 +4,8 @@ import type { TemplateReport } from "../runner/index.ts";
 import type { Status, TemplateStatus, WaitStatus } from "./status.ts";
 
 /**
- * Fixed texts that explain why data is missing. Error messages are not sent to the agent, because they may quote a
- * response.
+ * Fixed texts that explain why data is missing. They are sent to the agent instead of the error messages, which may
+ * quote a response and thus reveal data.
  */
 const reasons: Readonly<Record<WaitStatus["Reason"], string>> = {
 	absent: "does not exist",
@@ -16,14 +16,15 @@ const reasons: Readonly<Record<WaitStatus["Reason"], string>> = {
 	asked: "no response yet",
 };
 
-/** Maximum number of files, dependencies and reasons that are sent. */
+/** The maximum number of files that are sent to the agent, and of dependencies and missing dependencies per file. */
 const filesMax = 200;
 const usesMax = 200;
 const waitsMax = 20;
 
 /**
- * Returns the state that the web UI shows. It contains the names of keys and services, but no values. With `changes`,
- * it also contains the latest diff of each file, except for files that may be secret.
+ * Returns the state that is announced to the agent and shown in the web UI. It contains the names of keys and services,
+ * but no values. With `includesDiffs`, it also contains the latest diff of each file, except for files that may contain
+ * secrets.
  */
 export function announcedState(
 	{ Ready, Templates, Balancer }: Status,
@@ -50,7 +51,7 @@ function toToolFile(status: TemplateStatus, report: TemplateReport | undefined, 
 		Uses: Dependencies.flatMap((id) => parseDependencyUse(id) ?? []).slice(0, usesMax),
 		ChangedAt: ChangedAt ?? "",
 		Cause: report?.cause ?? "",
-		// The text of an error may quote the output of a command, which may contain secrets.
+		// Send only the error's code, because its message may quote the output of a command, which may contain secrets.
 		Error: report?.error === undefined ? "" : `failed (${report.error.code}); see the log of disco-template`,
 		Diff: changes ? (report?.change?.() ?? "") : "",
 	};
@@ -63,11 +64,13 @@ function toToolFile(status: TemplateStatus, report: TemplateReport | undefined, 
 export function parseDependencyUse(id: string): Use | undefined {
 	const [, kind = "", text = ""] = /^([\w.]+)\((.*)\)$/s.exec(id) ?? [];
 
+	// An `@` introduces the name of a datacenter.
 	if (/^kv\.(?:block|get)$/.test(kind)) return text.includes("@") ? undefined : { Kind: "key", Name: text };
 	if (kind.startsWith("kv.")) return text.includes("@") ? undefined : { Kind: "prefix", Name: text };
 	if (kind === "catalog.node") return text.includes("@") ? undefined : { Kind: "node", Name: text };
 	if (!/^health\.(?:service|connect)$/.test(kind)) return undefined;
 
+	// The text has the form `[TAG.]NAME[@DATACENTER][~NEAR][|FILTER]`, where NAME may be quoted.
 	const [, quoted, plain, datacenter] =
 		/^(?:[\w=:.-]+\.)?(?:("(?:[^"\\]|\\.)*")|([\w-]+))(@[\w.-]+)?(?:~[\w.-]+)?(?:\|[\w,]*)?$/s.exec(text) ?? [];
 	const name = quoted === undefined ? plain : (JSON.parse(quoted) as string);

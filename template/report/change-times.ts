@@ -7,6 +7,7 @@ import { parseDependencyUse } from "./announcement.ts";
 /** Maximum number of dependencies that are tracked. */
 const dependenciesMax = 10_000;
 
+/** The catalog index of a response, and the monotonic time at which it arrived. */
 interface Received {
 	readonly index: number;
 	readonly atMs: number;
@@ -32,6 +33,7 @@ export class ChangeTimes {
 		this.log = new ChangeLog(clock);
 	}
 
+	/** Records that a response with this index has arrived for a dependency. Only services are tracked. */
 	received(id: string, index: number): void {
 		if (parseDependencyUse(id)?.Kind !== "service") return;
 		const previous = this.#received.peek(id)?.newest;
@@ -48,6 +50,7 @@ export class ChangeTimes {
 	}): void {
 		const { since: Since, index: Index, backend: Target } = change;
 		const use = parseDependencyUse(change.dependency);
+		// A `since` of 0 marks the initial state, which is not a change.
 		if (use?.Kind !== "service" || Since === 0) return;
 
 		this.log.add(
@@ -63,6 +66,7 @@ export class ChangeTimes {
 		const written = new BoundedMap<string, number>({ entriesMax: dependenciesMax });
 		let startedMs = 0;
 		let used: Rendering["used"] = [];
+		// For each change in the last write, a function that adds the command's completion time to its log entry.
 		let commandRecorders: ((name: "command") => void)[] = [];
 
 		return {
@@ -81,10 +85,11 @@ export class ChangeTimes {
 
 				commandRecorders = [];
 				for (const { id } of used) {
-					// A response that arrived during the execution will only be used by the next one.
+					// Find the response that this text was rendered from. One that arrived during the execution will only be used
+					// by the next execution.
 					const responses = this.#received.peek(id);
-					const response =
-						responses !== undefined && responses.newest.atMs <= startedMs ? responses.newest : responses?.previous;
+					const wasNewestUsed = responses !== undefined && responses.newest.atMs <= startedMs;
+					const response = wasNewestUsed ? responses.newest : responses?.previous;
 					if (response === undefined || response.atMs > startedMs) continue;
 
 					const since = written.peek(id);
@@ -105,6 +110,10 @@ export class ChangeTimes {
 		};
 	}
 
+	/**
+	 * Logs that a change to a service has been written to `Target`. Returns a list with the function that records later
+	 * steps, or an empty list if the dependency is not a service.
+	 */
 	#recordRender(id: string, Target: string, { since, index, atMs }: Received & { readonly since: number }) {
 		const use = parseDependencyUse(id);
 		if (use?.Kind !== "service") return [];

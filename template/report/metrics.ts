@@ -11,44 +11,50 @@ import {
 import type { HaproxyStatus } from "../haproxy/index.ts";
 import type { Status, TemplateStatus } from "./status.ts";
 
-/** All metrics of disco-template except those of the process. */
+/** The definitions of disco-template's metrics, except for the generic process metrics (CPU, memory and so on). */
 export const templateMetrics = {
 	disco_haproxy_applied: { type: "gauge", help: "1 when every HAProxy has the latest state of the backend." },
-	disco_haproxy_commands_total: { type: "counter", help: "Commands sent to change servers." },
-	disco_haproxy_reloads_total: { type: "counter", help: "Reloads of HAProxy." },
-	disco_haproxy_restored_total: { type: "counter", help: "New HAProxy processes whose servers were restored." },
-	disco_haproxy_servers: { type: "gauge", help: "Servers of a backend by state." },
+	disco_haproxy_commands_total: {
+		type: "counter",
+		help: "Runtime API commands sent to HAProxy to change its servers.",
+	},
+	disco_haproxy_reloads_total: { type: "counter", help: "Number of times that HAProxy has been reloaded." },
+	disco_haproxy_restored_total: {
+		type: "counter",
+		help: "Number of times that a new HAProxy process was detected and its servers were restored.",
+	},
+	disco_haproxy_servers: { type: "gauge", help: "Number of servers in an HAProxy backend, by state." },
 	disco_haproxy_up: { type: "gauge", help: "1 when HAProxy responds and has the desired servers." },
 	disco_propagation_seconds: {
 		type: "histogram",
 		unit: "seconds",
-		help: "Time from the agent's response until every HAProxy has the change (step runtime).",
+		help: "Time from the agent reporting a change until every HAProxy has applied it through the Runtime API.",
 	},
 	disco_route_certificate_expiry_seconds: {
 		type: "gauge",
 		unit: "seconds",
 		help: "Unix time at which the certificate of a route expires.",
 	},
-	disco_route_client_errors_total: { type: "counter", help: "Responses of a route with a 4xx status." },
+	disco_route_client_errors_total: { type: "counter", help: "4xx responses on a route." },
 	disco_route_errors_total: {
 		type: "counter",
-		help: "5xx responses of a route, or its failed TCP connections.",
+		help: "5xx responses on an HTTP route, or failed connections on a TCP route.",
 	},
-	disco_route_instance_client_errors_total: { type: "counter", help: "Responses of one instance with a 4xx status." },
+	disco_route_instance_client_errors_total: { type: "counter", help: "4xx responses from one instance of a route." },
 	disco_route_instance_ejected: {
 		type: "gauge",
 		help: "1 while outlier ejection keeps requests away from an instance.",
 	},
 	disco_route_instance_errors_total: {
 		type: "counter",
-		help: "5xx responses, resets and timeouts of one instance, or its failed TCP connections.",
+		help: "5xx responses, resets and timeouts from one instance of an HTTP route, or failed connections to one instance of a TCP route.",
 	},
 	disco_route_instance_mean_response_seconds: {
 		type: "gauge",
 		unit: "seconds",
-		help: "Recent mean time until one instance sends its response headers.",
+		help: "Recent mean time until one instance of a route sends its response headers.",
 	},
-	disco_route_instance_open_requests: { type: "gauge", help: "Requests in progress at one instance." },
+	disco_route_instance_open_requests: { type: "gauge", help: "Requests in progress at one instance of a route." },
 	disco_route_instance_requests_total: { type: "counter", help: "Requests that one instance of a route has received." },
 	disco_route_instances_ready: { type: "gauge", help: "Instances of a route that receive requests." },
 	disco_route_mean_response_seconds: {
@@ -57,22 +63,34 @@ export const templateMetrics = {
 		help: "Recent mean time until a route sends its response headers.",
 	},
 	disco_route_open_requests: { type: "gauge", help: "Requests in progress for a route, including streams." },
-	disco_route_problems: { type: "gauge", help: "Problems of a route, or of a rejected claim to it." },
-	disco_route_requests_total: { type: "counter", help: "Requests for a route, or its TCP connections." },
+	disco_route_problems: {
+		type: "gauge",
+		help: "Number of problems reported for a route. The label refused is true if the service was denied the route's address.",
+	},
+	disco_route_requests_total: { type: "counter", help: "Requests on an HTTP route, or connections on a TCP route." },
 	disco_template_changed_seconds: {
 		type: "gauge",
 		unit: "seconds",
 		help: "Unix time of the last change to a template's files.",
 	},
-	disco_template_failed_total: { type: "counter", help: "Other failures of a template." },
+	disco_template_failed_total: {
+		type: "counter",
+		help: "Failures to render a template, write its files or run its command. Rejected and rolled-back files are not included.",
+	},
 	disco_template_ready: { type: "gauge", help: "1 when every template is rendered." },
-	disco_template_refused_total: { type: "counter", help: "New files rejected by the limits or the check command." },
+	disco_template_refused_total: {
+		type: "counter",
+		help: "Rendered files that were rejected by the template's min_bytes, min_matches or check command.",
+	},
 	disco_template_rendered_total: { type: "counter", help: "Number of times that a template's files have changed." },
-	disco_template_rolled_back_total: { type: "counter", help: "Files restored after a failed command or verify." },
+	disco_template_rolled_back_total: {
+		type: "counter",
+		help: "Number of times that a template's previous files were restored because its command or verify command failed.",
+	},
 	disco_template_secret_expiry_seconds: {
 		type: "gauge",
 		unit: "seconds",
-		help: "Unix time at which the Vault token, a lease or a certificate expires.",
+		help: "Unix time at which the Vault token, a secret's lease or a certificate expires.",
 	},
 	disco_template_stale: { type: "gauge", help: "1 when a template's data is older than its max_age." },
 	disco_template_waits: { type: "gauge", help: "Dependencies that a template is waiting for." },
@@ -80,7 +98,7 @@ export const templateMetrics = {
 		type: "counter",
 		help: "Watches restarted because they received no response.",
 	},
-	disco_template_watches: { type: "gauge", help: "Watched services, keys and files." },
+	disco_template_watches: { type: "gauge", help: "Number of services, keys and files being watched." },
 	disco_template_watches_failing: { type: "gauge", help: "Watches whose last request failed." },
 } as const satisfies MetricTable;
 
@@ -147,6 +165,8 @@ function haproxyReadings(blocks: readonly HaproxyStatus[]) {
 }
 
 function routeReadings(reports: readonly RouteReport[]) {
+	// A route in the state `refused` was denied its address and has no traffic, so it appears only in
+	// `disco_route_problems`.
 	const routes = reports.filter(({ State }) => State !== "refused");
 	const routeLabels = ({ Address, Service }: RouteReport) => ({ route: Address, service: Service });
 	const perRoute = (read: TrafficReading) => routes.flatMap((route) => optionalPoint(routeLabels(route), read(route)));
@@ -186,7 +206,8 @@ type TrafficReading = (subject: { readonly Traffic: RouteTraffic }) => number | 
 const meanSeconds: TrafficReading = ({ Traffic: { MeanMs } }) => (MeanMs === undefined ? undefined : MeanMs / 1000);
 
 /**
- * Reads a field, but skips routes and instances that have received no requests, because there may be thousands of them.
+ * Returns a function that reads a traffic field. It yields no value for routes and instances that have received no
+ * requests, because there may be thousands of them, and each would add a time series.
  */
 function ifUsed(field: "ClientErrors" | "Open"): TrafficReading {
 	return ({ Traffic }) => (Traffic.Requests > 0 ? (Traffic[field] ?? 0) : undefined);

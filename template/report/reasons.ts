@@ -2,6 +2,14 @@ import { HttpStatusError } from "../../client/index.ts";
 
 /** The reason why data is missing. `code` is for programs, and `text` is for people. */
 export interface Reason {
+	/**
+	 * - `absent`: the data does not exist.
+	 * - `denied`: the token is not allowed to read it.
+	 * - `no_datacenter`: its datacenter is unknown or cannot be reached.
+	 * - `unreachable`: the agent cannot be reached.
+	 * - `error`: the read failed for another reason.
+	 * - `asked`: the request was sent, but there is no response yet.
+	 */
 	readonly code: "absent" | "denied" | "no_datacenter" | "unreachable" | "error" | "asked";
 	readonly text: string;
 }

@@ -8,7 +8,7 @@ const responseTimeoutMs = 5_000;
 const flags = {
 	http: {
 		kind: "string",
-		usage: "Address of the running disco-template (its -http value)",
+		usage: "Address of the running disco-template (the value of its -http flag)",
 		placeholder: "[HOST:]PORT",
 	},
 	json: { kind: "bool", usage: "Print JSON" },
@@ -16,7 +16,7 @@ const flags = {
 
 const help = `Usage: disco-template status [options]
 
-  Show what a running disco-template has rendered and what it waits for. Exits with 1 if it is not ready.
+  Show what a running disco-template has rendered and which data it is waiting for. Exit with status 1 if it is not ready.
 
 Options:
 ${flagsHelp(flags)}

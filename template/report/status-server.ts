@@ -5,9 +5,13 @@ import { templateFamilies } from "./metrics.ts";
 import type { Status } from "./status.ts";
 
 /**
- * Serves `/health` (200 while the program is running), `/ready` (200 if every template is rendered, otherwise 503 with
- * the missing data), `/metrics` and `/v1/templates`. Responses contain the names of keys and services, but no values.
- * Error: `ADDRESS_IN_USE`.
+ * Starts the HTTP server for `-http`. It serves:
+ *
+ * - `/health`: 200 while the program is running;
+ * - `/ready`: 200 if every template is rendered, otherwise 503 with the missing data;
+ * - `/metrics` and `/v1/templates`.
+ *
+ * Responses contain the names of keys and services, but no values. Error: `ADDRESS_IN_USE`.
  */
 export function startStatusServer(
 	{ host, port }: { readonly host: string; readonly port: number },

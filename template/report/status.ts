@@ -5,11 +5,12 @@ import type { TemplateReport } from "../runner/index.ts";
 import type { Reason } from "./reasons.ts";
 import type { FailingWatch } from "./watch-health.ts";
 
+/** The status of the load balancer that a `routes` block configures. */
 export interface BalancerStatus {
 	readonly Ready: boolean;
 	/** The reasons why the balancer as a whole is not up to date. */
 	readonly Problems: readonly string[];
-	/** The same problems with their codes. */
+	/** The same problems as in `Problems`, each with a machine-readable code. */
 	readonly Causes: readonly ToolProblem[];
 	readonly Reloads: number;
 	readonly Routes: readonly RouteReport[];
@@ -23,14 +24,19 @@ export interface TemplateStatus {
 	readonly State: TemplateReport["state"];
 	readonly WaitsFor: readonly WaitStatus[];
 	readonly Dependencies: readonly string[];
+	/** How many times its files have changed. */
 	readonly Rendered: number;
+	/** How many times a new file was rejected by the limits or the check command. */
 	readonly Refused: number;
+	/** How many times the previous files were restored. */
 	readonly RolledBack: number;
+	/** How many times rendering, writing or the command failed, not counting rejections and rollbacks. */
 	readonly Failed: number;
 	readonly ChangedAt: string | null;
 	readonly Error: string | null;
 }
 
+/** A dependency that a template is waiting for, and the reason why its data is missing. */
 export interface WaitStatus {
 	readonly Dependency: string;
 	/** Position of the first use: `SOURCE:LINE:COLUMN`. */
@@ -124,13 +130,11 @@ export function formatStatus(status: Status): string {
 
 	for (const template of Templates) {
 		const name = template.Destination === "" ? template.Name : `${template.Name} -> ${template.Destination}`;
-		const counts = [
-			`written ${template.Rendered} times`,
-			...(template.Refused > 0 ? [`${template.Refused} refused`] : []),
-			...(template.RolledBack > 0 ? [`${template.RolledBack} rolled back`] : []),
-			...(template.Failed > 0 ? [`${template.Failed} failed`] : []),
-			...(template.ChangedAt === null ? [] : [`last ${template.ChangedAt}`]),
-		];
+		const counts = [`written ${template.Rendered} times`];
+		if (template.Refused > 0) counts.push(`${template.Refused} rejected`);
+		if (template.RolledBack > 0) counts.push(`${template.RolledBack} rolled back`);
+		if (template.Failed > 0) counts.push(`${template.Failed} failed`);
+		if (template.ChangedAt !== null) counts.push(`last ${template.ChangedAt}`);
 
 		lines.push(`${template.State.padEnd(8)}  ${name}  (${counts.join(", ")})`);
 		for (const wait of template.WaitsFor) lines.push(`          ${waitLine(wait)}`);

@@ -5,8 +5,8 @@ import { nearest } from "../../lib/text/nearest.ts";
 import type { Dependency, Fetched, FetchOptions } from "../dependencies/dependency.ts";
 
 /**
- * The maximum number of services to look up, so that a template with thousands of empty services does not flood the log
- * or start slowly.
+ * The maximum number of service names that are checked against the catalog, so that a template with thousands of empty
+ * services does not flood the log or start slowly.
  */
 const lookupsMax = 20;
 
@@ -19,7 +19,8 @@ export function unknownServiceWarner(client: Client, log: Logger) {
 
 	return async ({ service }: Dependency, { index, signal }: FetchOptions, { value }: Fetched): Promise<void> => {
 		const isEmpty = Array.isArray(value) && value.length === 0;
-		if (service === undefined || index > 0 || !isEmpty || lookedUp.has(service) || lookedUp.size >= lookupsMax) return;
+		if (service === undefined || index > 0 || !isEmpty) return;
+		if (lookedUp.has(service) || lookedUp.size >= lookupsMax) return;
 		lookedUp.add(service);
 
 		try {
@@ -28,7 +29,8 @@ export function unknownServiceWarner(client: Client, log: Logger) {
 			if (names.some((name) => name.toLowerCase() === service.toLowerCase())) return;
 
 			const suggestion = nearest(service, names);
-			const advice = suggestion === undefined ? "check the name with disco services" : `did you mean "${suggestion}"?`;
+			const advice =
+				suggestion === undefined ? "run disco services to check the name" : `did you mean "${suggestion}"?`;
 			log.warn(`service ${JSON.stringify(service)} is not registered, so the template sees no instances; ${advice}`);
 		} catch (error) {
 			log.debug(`failed to check whether service ${service} exists: ${errorMessage(error)}`);

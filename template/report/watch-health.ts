@@ -11,8 +11,10 @@ export interface FailingWatch {
 
 /** Tracks whether the watches' reads succeed, and why data is missing. */
 export interface WatchHealth {
+	/** Records that a read has failed. */
 	failed(id: string, error: Error): void;
-	answered(id: string): void;
+	/** Records that a read has succeeded, whether or not the data exists. */
+	succeeded(id: string): void;
 	/** Records that a response contained data. */
 	received(id: string): void;
 	/** Records that the data does not exist (yet). */
@@ -21,10 +23,11 @@ export interface WatchHealth {
 	reasonFor(id: string): Reason;
 	/** Records that a watch was restarted because it hung. */
 	restarted(): void;
+	// Returns how many times a watch has been restarted.
 	restarts(): number;
 	/**
-	 * Returns the failing watches in the order of their first failure. Watches for which `isWatched` returns false are
-	 * dropped.
+	 * Returns the failing watches in the order of their first failure. It also forgets the failures of dependencies that
+	 * are no longer watched, according to `isWatched`.
 	 */
 	failing(isWatched: (id: string) => boolean): readonly FailingWatch[];
 }
@@ -43,7 +46,7 @@ export function createWatchHealth(nowMs: () => number): WatchHealth {
 			failures.set(id, { sinceMs: failures.get(id)?.sinceMs ?? nowMs(), reason });
 			reasons.set(id, reason);
 		},
-		answered: (id) => void failures.delete(id),
+		succeeded: (id) => void failures.delete(id),
 		received: (id) => void reasons.delete(id),
 		absent: (id) => void reasons.set(id, absentReason),
 		reasonFor: (id) => reasons.get(id) ?? noResponseReason,

@@ -4,21 +4,24 @@ import { exhaustedText, outcomeOfError } from "../../lib/process/attempts.ts";
 import type { TemplateState } from "./template-state.ts";
 
 /**
- * The maximum number of attempts with a new file when the command succeeds with the previous file. Each attempt can
- * cause requests to fail.
+ * How many times a new file may be tried and rolled back if the command fails with it but succeeds with the previous
+ * file. The limit is low, because each attempt can disrupt the program that reads the file.
  */
 const rollbacksMax = 3;
 
-/** Commands run one after another, but a command that takes longer than this continues in the background. */
+/**
+ * How long to wait for a command. Commands normally run one after another, but one that takes longer than this
+ * continues in the background, so that it does not block other templates.
+ */
 const foregroundMsMax = 2_000;
 
 interface CommandOptions {
 	readonly clock: Clock;
-	/** If set, nothing is retried. */
+	/** Whether the program runs with `-once`, in which case nothing is retried. */
 	readonly once: boolean;
 	/** Whether to wait for every command, however long it takes. */
 	readonly isSequential: boolean;
-	/** Returns whether the tool is stopping, which may be why a command fails. */
+	/** Returns whether disco-template is shutting down, in which case a command may fail only because it was killed. */
 	readonly isStopping: () => boolean;
 	/** Called with each error and the templates that it affects. */
 	readonly onError: (error: DiscoError, states: readonly TemplateState[]) => void;
@@ -30,10 +33,18 @@ interface CommandOptions {
 	readonly onLateEnd: () => void;
 }
 
-/** The templates that share one run of a command, or one template without a command. */
+/**
+ * The templates that have an identical command, which runs once for all of them. A template without a command forms a
+ * batch of its own.
+ */
 type Batch = readonly TemplateState[];
 
-/** Runs the commands of templates, verifies their files, and decides when to roll back and retry. */
+/**
+ * Runs the commands of templates, runs their `verify` commands, and decides when to roll back and retry.
+ *
+ * A command's failure has one of two outcomes. `failed` means that it exited with an error. `unknown` means that it
+ * timed out or was interrupted, so it may have taken effect; it is then run at most once more.
+ */
 export class TemplateCommands {
 	readonly #options: CommandOptions;
 	/** The batches that are running in the background. */
@@ -59,7 +70,7 @@ export class TemplateCommands {
 		await Promise.all(this.#background.values());
 	}
 
-	/** Runs all commands, and then verifies the files. Identical commands run only once. */
+	/** Runs the commands of these templates, and then verifies their files. Identical commands run only once. */
 	async run(due: readonly TemplateState[]): Promise<void> {
 		const finished: (readonly [Batch, DiscoError | undefined])[] = [];
 
@@ -83,6 +94,7 @@ export class TemplateCommands {
 		}
 	}
 
+	/** Waits for the work and returns true, or returns false if it is still running after `foregroundMsMax`. */
 	async #finishesSoon(work: Promise<unknown>): Promise<boolean> {
 		const { clock, isSequential } = this.#options;
 		const finished = work.then(() => true);
@@ -103,7 +115,10 @@ export class TemplateCommands {
 		this.#background.set(batch, done);
 	}
 
-	/** Skips the command of a change whose attempts were used up by an earlier run of the tool, and reports that. */
+	/**
+	 * Skips a command because an earlier run of disco-template has used up its attempts for this change, and reports
+	 * that.
+	 */
 	async #skip(state: TemplateState): Promise<void> {
 		const { template, markPath = "", rollBack } = state.spec;
 		const error = new DiscoError(
@@ -111,7 +126,8 @@ export class TemplateCommands {
 			`${template.name}: not running the command because ${exhaustedText(markPath)}`,
 		);
 
-		// Exiting because of `error_fatal` would only cause a restart loop.
+		// Report this only as a notice, because an error would make disco-template exit if `error_fatal` is set, and the
+		// next run would fail in the same way.
 		if (this.#options.once) this.#options.onError(error, [state]);
 		else this.#options.onNotice(error);
 
@@ -142,14 +158,15 @@ export class TemplateCommands {
 			const { verify, rollBack } = state.spec;
 			const error = commandError ?? (verify && (await this.#attempt(verify, [state])));
 
-			// A command that was killed together with the tool may have triggered that restart itself, so its file must be
-			// kept.
+			// A command that was killed while disco-template is stopping may have caused that stop itself, for example by
+			// restarting its service. The new file is then not to blame, so it is kept.
 			const isInterrupted = this.#options.isStopping() && outcomeOfError(error) === "unknown";
 			const isRolledBack = error !== undefined && rollBack !== undefined && state.canRollBack && !isInterrupted;
 
+			const hasCommandFailed = commandError !== undefined;
 			if (error === undefined) await this.#succeed(state);
-			else if (isRolledBack) await this.#rollBack(state, rollBack, error, commandError !== undefined);
-			else await this.#keep(state, error, commandError !== undefined);
+			else if (isRolledBack) await this.#rollBack(state, rollBack, error, hasCommandFailed);
+			else await this.#keep(state, error, hasCommandFailed);
 
 			this.#options.onDone(state, !isRolledBack);
 		}
@@ -175,6 +192,7 @@ export class TemplateCommands {
 		if (mayRetry && pauseMs === undefined) this.#options.onNotice(lastAttemptError(state.spec.template.name));
 	}
 
+	/** Restores the previous file, runs the command with it, and decides whether to try the new file again later. */
 	async #rollBack(
 		state: TemplateState,
 		rollBack: NonNullable<TemplateState["spec"]["rollBack"]>,
@@ -185,8 +203,8 @@ export class TemplateCommands {
 		const isUnknown = hasCommandFailed && (outcomeOfError(error) === "unknown" || this.#options.isStopping());
 		const pauseMs = await attempts.end(isUnknown ? "unknown" : "failed");
 
-		// After an unknown outcome, only one more attempt is allowed, and running the command with the old file counts as
-		// that attempt.
+		// After an unknown outcome, only one more attempt is allowed. Running the command with the old file uses up that
+		// attempt.
 		if (isUnknown) await attempts.begin();
 		const rollbackError = await this.#attempt(() => rollBack({ runsCommand: true }), [state]);
 		state.commandRetry.reset();
@@ -195,7 +213,8 @@ export class TemplateCommands {
 		if (this.#options.once) state.giveUp(error);
 		if (this.#options.once || !hasCommandFailed) return;
 
-		// The new file is to blame only if the command succeeds with the old file.
+		// If the command succeeds with the old file, the new file is probably to blame, so it gets only a few attempts. If
+		// the command fails with both files, the cause is elsewhere, so the new file is retried as usual.
 		const isWorthRetrying =
 			rollbackError === undefined ? state.rollbacks < rollbacksMax : outcomeOfError(rollbackError) === "failed";
 		const nextMs = isWorthRetrying && !isUnknown ? pauseMs : undefined;
@@ -204,6 +223,7 @@ export class TemplateCommands {
 		if (nextMs === undefined) this.#options.onNotice(lastAttemptError(state.spec.template.name));
 	}
 
+	/** Runs an action. If it fails, reports the error for these templates and returns it. */
 	async #attempt(action: () => Promise<void>, states: Batch): Promise<DiscoError | undefined> {
 		try {
 			await action();

@@ -5,6 +5,7 @@ import { Retry } from "./retry.ts";
 import type { RunnerSettings } from "./types.ts";
 
 interface ExecOptions {
+	/** Called when it is time to retry the command. */
 	readonly onDue: () => void;
 	readonly isStopping: () => boolean;
 	readonly onError: (error: DiscoError) => void;
@@ -16,6 +17,7 @@ export class ExecRuns {
 	readonly #options: ExecOptions;
 	readonly #retry: Retry;
 	#attempts: CommandAttempts | undefined;
+	// The progress of the first run: it has not begun (`none`), is in progress (`first`), or is over (`done`).
 	#stage: "none" | "first" | "done" = "none";
 
 	constructor(settings: RunnerSettings, options: ExecOptions) {
@@ -28,12 +30,18 @@ export class ExecRuns {
 		return this.#stage !== "none";
 	}
 
-	/** Returns the state for the status report. Templates count as waiting during the first run of a command. */
+	/**
+	 * Returns the state for the status report. `isAwaited` is true during the first run of a command, when templates
+	 * still count as waiting.
+	 */
 	report(): { readonly error: DiscoError | undefined; readonly isAwaited: boolean } {
 		return { error: this.#retry.error, isAwaited: this.#settings.awaitsExec === true && this.#stage === "first" };
 	}
 
-	/** Called after each pass. A retry counts as a change. Returns false if the command did not succeed. */
+	/**
+	 * Called after each pass to start, reload or rerun the `-exec` command if necessary. A due retry is treated like a
+	 * change. Returns false if the command failed or was skipped.
+	 */
 	async run(hasChanged: boolean, texts: readonly string[]): Promise<boolean> {
 		const { clock, retriesCommands, execMark, onRendered } = this.#settings;
 		const isFirst = this.#stage === "none";
@@ -67,6 +75,10 @@ export class ExecRuns {
 		if (pauseMs === undefined && !isStopping) this.#settings.onError(lastAttemptError("exec"));
 	}
 
+	/**
+	 * Skips the command because an earlier run of disco-template has used up its attempts for these texts, and reports
+	 * that.
+	 */
 	async #skip(): Promise<false> {
 		const reason = exhaustedText(this.#settings.execMark?.path ?? "");
 		const error = new DiscoError("COMMAND_EXHAUSTED", `exec: not running the command because ${reason}`);
@@ -75,7 +87,7 @@ export class ExecRuns {
 		this.#retry.failed(error, undefined);
 		this.#settings.onError(error);
 
-		await this.#settings.onRendered(false, true);
+		await this.#settings.onRendered(/* changed */ false, /* isSkipped */ true);
 		return false;
 	}
 

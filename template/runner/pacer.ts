@@ -1,7 +1,10 @@
 import { type Clock, pause } from "../../lib/env/index.ts";
 import type { Pacer } from "./template.ts";
 
-/** The length of a time slice, after which signals and other templates get their turn. */
+/**
+ * The length of a time slice. After each slice, a long-running template yields, so that signals and other work can be
+ * handled.
+ */
 const sliceMs = 15;
 
 /** Creates a pacer that measures slices with the clock. */

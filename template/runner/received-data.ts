@@ -8,7 +8,7 @@ export interface Received {
 
 interface Options {
 	readonly clock: Clock;
-	/** Whether to also report data that is equal to the stored data. */
+	/** Whether to call `onChange` even if the new data is equal to the stored data. */
 	readonly reportEqual: boolean;
 	readonly onChange: (id: string) => void;
 }
@@ -37,7 +37,8 @@ export class ReceivedData {
 			return;
 		}
 
-		// Skip equal values. For example, every registration changes the index of `services`, but rarely its content.
+		// Skip equal values, which are common. For example, every registration changes the index of `services`, but rarely
+		// its content.
 		const known = this.#values.get(id);
 		if (!this.#options.reportEqual && known !== undefined && isDeepStrictEqual(known.value, value)) return;
 
@@ -57,17 +58,19 @@ export class ReceivedData {
 		for (const [id, value] of arrived) this.receive(id, value);
 	}
 
-	/** Records whether the last read of a dependency succeeded. Returns whether that has changed. */
+	/** Records whether the last read of a dependency succeeded. Returns true if this differs from the previous read. */
 	confirm(id: string, succeeded: boolean): boolean {
-		if (succeeded === !this.#unconfirmed.has(id)) return false;
+		const wasHealthy = !this.#unconfirmed.has(id);
+		if (succeeded === wasHealthy) return false;
+
 		if (succeeded) this.#unconfirmed.delete(id);
 		else this.#unconfirmed.set(id, this.#options.clock.monotonicMs());
 		return true;
 	}
 
 	/**
-	 * Returns the monotonic time since which any of these dependencies has been failing, or undefined if all of them are
-	 * up to date.
+	 * Returns the earliest monotonic time since which one of these dependencies has been failing, or undefined if none is
+	 * failing.
 	 */
 	unconfirmedSinceMs(ids: ReadonlySet<string>): number | undefined {
 		const since = [...this.#unconfirmed].flatMap(([id, sinceMs]) => (ids.has(id) ? [sinceMs] : []));

@@ -31,6 +31,7 @@ export class Retry {
 		if (pauseMs !== undefined) this.#timer = this.#clock.after(pauseMs, () => this.retryNow(error));
 	}
 
+	/** Stores the error and makes the next attempt due immediately. */
 	retryNow(error: DiscoError): void {
 		this.#error = error;
 		this.#isDue = true;

@@ -9,7 +9,7 @@ import type { Pacer, Rendering } from "./template.ts";
 import { TemplateState } from "./template-state.ts";
 import type { Runner, RunnerEnd, RunnerSettings } from "./types.ts";
 
-/** The codes of `write` errors that new data can resolve, even if the file has never been written. */
+/** The codes of `write` errors that are caused by the rendered data, so new data may resolve them. */
 const dataDependentErrors: ReadonlySet<string> = new Set(["CHECK_FAILED", "DESTINATION_INVALID"]);
 
 /** How long to wait before logging which data is still missing. */
@@ -38,7 +38,10 @@ class PassRunner implements Runner {
 	/** Interrupts the wait for the next pass. */
 	#wake: (() => void) | undefined;
 	#end: RunnerEnd | undefined;
-	/** The dependencies of each template when unused watches were last released. */
+	/**
+	 * The dependency IDs of each active template when unused watches were last released. If they are unchanged, there is
+	 * nothing to release.
+	 */
 	#watchedIds: readonly ReadonlySet<string>[] = [];
 	#waitingNotice: Timer | undefined;
 	/**
@@ -49,9 +52,9 @@ class PassRunner implements Runner {
 
 	/** The templates that have changed since `onRendered` was last called. */
 	readonly #changedForExec = new Set<TemplateState>();
-	/** The templates that have changed and whose command has not finished yet. */
+	/** The templates whose file has changed and whose command has not finished yet. */
 	readonly #changed = new Set<TemplateState>();
-	/** The changed templates that were written for the first time. */
+	/** The subset of `#changed` that was written for the first time. */
 	readonly #starting = new Set<TemplateState>();
 
 	readonly #commands: TemplateCommands;
@@ -146,7 +149,9 @@ class PassRunner implements Runner {
 			hasExecuted = true;
 
 			const isFirst = state.text === undefined;
-			if (!(await this.#render(state))) continue;
+			const needsCommand = await this.#render(state);
+			if (!needsCommand) continue;
+
 			this.#changed.add(state);
 			if (isFirst) this.#starting.add(state);
 		}
@@ -158,8 +163,8 @@ class PassRunner implements Runner {
 	}
 
 	/**
-	 * Returns the templates whose command must run. This includes templates whose identical command failed earlier,
-	 * because the same run applies their files too.
+	 * Returns the templates whose command must run. This includes templates whose command failed earlier and is identical
+	 * to one that is due now, because that run applies their files too.
 	 */
 	#dueForCommands(): readonly TemplateState[] {
 		const isDue = (state: TemplateState) =>
@@ -193,7 +198,8 @@ class PassRunner implements Runner {
 
 		const failure = reportableFailure(rendering, compat);
 		if (failure !== undefined) {
-			this.#fail(state, failure, rendering.used.length > 0);
+			// If the template uses any data, a change to that data may fix the error.
+			this.#fail(state, failure, /* mayRecover */ rendering.used.length > 0);
 			return false;
 		}
 
@@ -220,15 +226,15 @@ class PassRunner implements Runner {
 				);
 			}
 
-			// Staleness is not reported before the first write, so report it now.
+			// Staleness is not reported before the first write, so if the data became stale before then, report it now.
 			if (isFirst && state.stale) this.#stalenessChanged(state, true);
 
 			this.#settings.onDebug(`${changed ? "rendered" : "nothing changed in"} ${template.name}`);
 			return changed && !silent;
 		} catch (thrown) {
 			const error = asDiscoError(thrown);
-			// If the file has never been written, new data cannot help, except after one of the `dataDependentErrors`. If it
-			// has been written before, the next change may succeed.
+			// If the file has been written before, the failure may be temporary, so the next change is tried. If it has never
+			// been written, the configuration is probably wrong, and new data can help only with the `dataDependentErrors`.
 			const mayRecover = state.text !== undefined || (dataDependentErrors.has(error.code) && state.used.length > 0);
 			this.#fail(state, error, mayRecover);
 			return false;
@@ -241,29 +247,29 @@ class PassRunner implements Runner {
 		if (state.spec.errorFatal) this.#finish({ kind: "failed", error, reported: false });
 		else onError(error);
 
-		// consul-template retries in every pass, and keeps running even if no data can help.
+		// With `compat`, never give up, because consul-template retries in every pass even if no data can help.
 		const willRetry = (mayRecover || compat) && !once && !parseOnly;
 		if (!willRetry) state.giveUp(error);
 	}
 
 	/**
-	 * Returns whether the template was executed with consistent data. If not, stores the consistent data for the next
-	 * pass.
+	 * Returns whether the template was executed with consistent data, by comparing that data with a snapshot that is read
+	 * in one transaction. If they differ, stores the snapshot's values for the next pass.
 	 */
 	async #usedConsistentData({ spec, used, dirty }: TemplateState): Promise<boolean> {
 		const data = this.#data;
 		if (spec.snapshot === undefined) return true;
 
-		// Data that arrived during the execution is stored, but is not in the text. Its arrival has already requested
-		// another pass.
+		// If data arrived during the execution, the text is already outdated. Its arrival has requested another pass, so
+		// nothing more is needed here.
 		if (dirty) return false;
 
 		const before = used.map(({ id }) => data.get(id));
 		const fresh = await spec.snapshot(used, (id) => data.get(id)?.value);
 		if (fresh === undefined) return false;
 
-		// A watch delivered newer data while the snapshot was being read, and will not deliver it again, so it must not be
-		// overwritten. Its arrival has already requested another pass.
+		// If a watch delivered newer data while the snapshot was being read, discard the snapshot. Storing it could
+		// overwrite that data, which the watch will not deliver again. Its arrival has already requested another pass.
 		if (used.some(({ id }, position) => data.get(id) !== before[position])) return false;
 
 		const different = [...fresh].filter(([id, value]) => data.get(id)?.value !== value);
@@ -272,8 +278,8 @@ class PassRunner implements Runner {
 	}
 
 	/**
-	 * Returns the dependencies that this program queries itself. With `sharing`, a follower queries only those that are
-	 * local to the machine.
+	 * Returns the dependencies of a template that this program must query itself. With deduplication (`sharing`), a
+	 * program that is not the leader queries only those that are local to its machine.
 	 */
 	#watchedBy({ position, used }: TemplateState): readonly Dependency[] {
 		const { sharing } = this.#settings;
@@ -286,6 +292,7 @@ class PassRunner implements Runner {
 		return new Map(others.map(({ id }) => [id, this.#data.get(id)?.value]));
 	}
 
+	/** Stops the watches that no template uses anymore, and forgets their data. */
 	#releaseUnused(): void {
 		const alive = this.#states.filter(({ dead }) => dead === undefined);
 		const before = this.#watchedIds;
@@ -302,15 +309,18 @@ class PassRunner implements Runner {
 	/** Stops the runner if nothing is left to do. Otherwise, runs the `-exec` command once all templates are rendered. */
 	async #afterPass(): Promise<void> {
 		const { once, parseOnly, reloads } = this.#settings;
-		const dead = this.#states.flatMap((state) => state.dead ?? []);
+		const errors = this.#states.flatMap((state) => state.dead ?? []);
 		const unrendered = this.#states.filter((state) => state.dead === undefined && state.text === undefined);
-		const [error] = dead;
+		const [error] = errors;
 
-		if (parseOnly || (once && unrendered.length === 0 && error !== undefined)) {
+		const hasSingleRunFailed = once && unrendered.length === 0 && error !== undefined;
+		if (parseOnly || hasSingleRunFailed) {
 			this.#finish(error === undefined ? { kind: "done" } : { kind: "failed", error, reported: true });
 			return;
 		}
-		if (error !== undefined && dead.length === this.#states.length && !reloads) {
+
+		// Stop if every template has failed permanently, unless editing a source could still fix one.
+		if (error !== undefined && errors.length === this.#states.length && !reloads) {
 			this.#finish({ kind: "failed", error, reported: true });
 			return;
 		}
@@ -331,9 +341,11 @@ class PassRunner implements Runner {
 
 	/** Notifies the `-exec` command or program, which applies to all templates. */
 	async #runExec(): Promise<void> {
-		// It must not start before the templates' own commands have finished, or load a file that may still be rolled back.
+		// The command must not run for the first time before the templates' own commands have finished, and it must never
+		// load a file that may still be rolled back.
 		const { busy } = this.#commands;
-		if (busy.some(({ spec }) => !this.#exec.hasStarted || spec.rollBack !== undefined)) return;
+		const mustWait = busy.some(({ spec }) => !this.#exec.hasStarted || spec.rollBack !== undefined);
+		if (mustWait) return;
 
 		const changed = [...this.#changedForExec];
 		this.#changedForExec.clear();
@@ -410,7 +422,8 @@ class PassRunner implements Runner {
 	report() {
 		const exec = this.#exec.report();
 
-		// A routine reload does not make the tool unready, but the first command or a slow command does.
+		// A template is reported as waiting while its first command, or a slow command, is running. A routine, quick reload
+		// does not count, so that readiness does not flap with each change.
 		const unapplied = new Set([...this.#starting, ...this.#commands.busy]);
 		return this.#states.map((state) => state.report({ ...exec, isAwaited: exec.isAwaited || unapplied.has(state) }));
 	}
@@ -425,7 +438,10 @@ class PassRunner implements Runner {
 	}
 }
 
-/** Returns the error of an execution. Errors are ignored while data is missing, except with `compat`. */
+/**
+ * Returns the error of an execution, if it should be reported. Errors are ignored while data is missing, because the
+ * missing data may be their cause. With `compat`, they are always reported.
+ */
 function reportableFailure(rendering: Rendering, compat: boolean): DiscoError | undefined {
 	if (!("failed" in rendering.result)) return undefined;
 	if (rendering.missing.length > 0 && !compat) return undefined;

@@ -1,10 +1,13 @@
 import type { Clock, Timer } from "../../lib/env/index.ts";
 
-/** Tracks whether the data of a template is too old. */
+/**
+ * Tracks whether the data of a template is stale, which means that its reads have been failing for longer than
+ * `max_age`.
+ */
 export interface Staleness {
 	/**
-	 * Updates the state. `unconfirmedSinceMs` is the monotonic time since which reads of the data have been failing, or
-	 * undefined if it is up to date.
+	 * Updates the state. `failingSinceMs` is the monotonic time since which reads of the data have been failing, or
+	 * undefined if they are succeeding.
 	 */
 	review(unconfirmedSinceMs: number | undefined): void;
 	stale(): boolean;
@@ -12,7 +15,7 @@ export interface Staleness {
 }
 
 /**
- * Creates the tracker. `onChange` is called when the data becomes too old, and when it is confirmed again after that.
+ * Creates the tracker. `onChange` is called when the data becomes stale, and when its reads succeed again after that.
  */
 export function createStaleness(clock: Clock, maxAgeMs: number, onChange: (stale: boolean) => void): Staleness {
 	let sinceMs: number | undefined;

@@ -8,19 +8,24 @@ const initialReadsMax = 64;
 /** Number of blocking reads that start together, and the pause between these batches. */
 const batchSize = 32;
 const batchPauseMs = 5;
-/** Most agents respond to the last batch of initial reads within this time. */
+/**
+ * How long the last batch of initial reads counts as busy after it has started. Most agents respond within this time.
+ */
 const lastReadsMs = 50;
 /** After this time, blocking reads start even if the initial reads of other watches are still in progress. */
 const longestWaitMs = 500;
 
 /**
- * Orders the reads when thousands of watches start, so that initial reads go before blocking reads. Nothing can be
- * rendered until all initial reads have returned, and they cannot use a connection that is held by a blocking read.
+ * Orders the reads when thousands of watches start. Each watch makes an initial read, which returns immediately,
+ * followed by blocking reads, which wait for a change.
+ *
+ * Initial reads go first, because nothing can be rendered until all of them have returned, and each blocking read
+ * occupies a connection that they could otherwise reuse.
  */
 export interface StartOrder {
 	/**
-	 * Runs an initial read when its turn comes. A read that is `joined` with others does not queue, because it needs no
-	 * connection of its own.
+	 * Runs an initial read, after waiting in a queue if too many are in progress. A `joined` read is combined with others
+	 * into one request, so it needs no connection of its own and skips the queue.
 	 */
 	first<T>(read: () => Promise<T>, joined?: boolean): Promise<T>;
 	/**

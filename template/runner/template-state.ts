@@ -8,7 +8,10 @@ import { createStaleness, type Staleness } from "./staleness.ts";
 import type { Pacer, Rendering, Template } from "./template.ts";
 import type { Counts, RunnerTemplate, TemplateReport, Waiting } from "./types.ts";
 
-/** While a template is missing data, its executions may take at most one fifth of the time. */
+/**
+ * While a template is missing data, it may spend at most one fifth of the time executing: after each execution, it
+ * pauses four times as long as that took.
+ */
 const partialTimeDivisor = 5;
 /** How long to wait before checking again whether reads are still queued. */
 const busyPauseMs = 5;
@@ -19,13 +22,13 @@ interface StateOptions {
 	readonly retriesCommands: boolean;
 	/** Returns whether reads are queued, in which case reads of additional data would have to wait too. */
 	readonly isBusy: () => boolean;
-	/** Whether the template's data can become too old. */
+	/** Whether to track if the template's data becomes stale. */
 	readonly ages: boolean;
 	/** Called when the template must be executed again, even though no new data has arrived. */
 	readonly onDue: () => void;
 	/**
-	 * Called with `stale` true when the data of a rendered template becomes too old, and with false when it is confirmed
-	 * again.
+	 * Called with `stale` true when the data of a rendered template becomes too old, and with false when its reads
+	 * succeed again.
 	 */
 	readonly onStale: (state: TemplateState, stale: boolean) => void;
 }
@@ -58,7 +61,7 @@ export class TemplateState {
 	/** When the last execution finished, and how long it took. */
 	#executedAtMs = 0;
 	#executionMs = 0;
-	/** Starts the next execution if only some of the missing data has arrived. */
+	/** The timer for the next execution while only some of the missing data has arrived. */
 	#partialTimer: Timer | undefined;
 	#dirty = true;
 
@@ -101,7 +104,10 @@ export class TemplateState {
 		return this.#used;
 	}
 
-	/** Whether data has changed since the last execution, or all missing data has arrived. */
+	/**
+	 * Whether the template needs to be executed again, for example because its data has changed or all missing data has
+	 * arrived.
+	 */
 	get dirty(): boolean {
 		return this.#dirty;
 	}
@@ -116,7 +122,7 @@ export class TemplateState {
 		return this.#dead;
 	}
 
-	/** Whether the last write changed a file. */
+	/** Whether there is something to roll back, which is the case if the last write changed a file. */
 	get canRollBack(): boolean {
 		return this.#canRollBack;
 	}
@@ -138,7 +144,10 @@ export class TemplateState {
 		return this.#staleness?.stale() === true;
 	}
 
-	/** The IDs of `used`. It remains the same object for as long as executions use the same dependencies. */
+	/**
+	 * The IDs of `used`. It remains the same object for as long as executions use the same dependencies, so callers can
+	 * detect a change with `!==`.
+	 */
 	get usedIds(): ReadonlySet<string> {
 		return this.#usedIds;
 	}
@@ -170,7 +179,7 @@ export class TemplateState {
 		this.#rendering = rendering;
 		this.#pending = new Set(rendering.missing.map(({ id }) => id));
 
-		// Release the buffered data only now that it is known which dependencies this template uses.
+		// Release the buffered data only now, because `dataArrived` needs to know which dependencies this execution used.
 		data.release();
 		this.reviewAge();
 		return rendering;
@@ -191,8 +200,8 @@ export class TemplateState {
 	}
 
 	/**
-	 * Schedules an execution with only part of the missing data. It waits until enough time has passed and no reads are
-	 * queued.
+	 * Schedules an execution although some data is still missing. It waits until the pause required by
+	 * `partialTimeDivisor` is over and no reads are queued.
 	 */
 	#executeSoon(): void {
 		const { clock, onDue, isBusy } = this.#options;
@@ -226,7 +235,10 @@ export class TemplateState {
 		});
 	}
 
-	/** Returns whether this new text must not be written yet, because more changes may come. */
+	/**
+	 * Returns whether this new text must not be written yet, because more changes may come. A text that differs from the
+	 * written one starts or extends the wait, and an equal text cancels it.
+	 */
 	waitsForQuiescence(text: string): boolean {
 		if (this.#quiescence === undefined) return false;
 
@@ -300,7 +312,10 @@ export class TemplateState {
 		this.#textRetry.failed(error, pauseMs);
 	}
 
-	/** Returns whether this text was rolled back after a failed command, and is not due for another attempt. */
+	/**
+	 * Returns whether this text must not be written, because it was rolled back after a failed command and is not due for
+	 * another attempt.
+	 */
 	refuses(text: string): boolean {
 		const retry = this.#textRetry;
 		return text === this.#rolledBackText && retry.error !== undefined && !retry.isDue;
@@ -327,7 +342,10 @@ export class TemplateState {
 
 	/** Returns the template's status. `exec` is the state of the `-exec` command, which applies to all templates. */
 	report(exec: { readonly error: DiscoError | undefined; readonly isAwaited: boolean }): TemplateReport {
-		const error = this.#dead ?? this.#error ?? this.commandRetry.error ?? this.#textRetry.error ?? exec.error;
+		const retryError = this.commandRetry.error ?? this.#textRetry.error;
+		// Report the most serious error: the template's own, then that of its command, then that of `-exec`.
+		const error = this.#dead ?? this.#error ?? retryError ?? exec.error;
+
 		const waits = this.openWaits();
 		const isWaiting = this.#text === undefined || waits.length > 0 || exec.isAwaited;
 		const renderedState = this.stale ? "stale" : "rendered";
@@ -365,6 +383,9 @@ function haveSameIds(left: readonly Dependency[], right: readonly Dependency[]):
 	return left.length === right.length && left.every(({ id }, at) => id === right[at]?.id);
 }
 
+/**
+ * Returns where a template uses a dependency, as `SOURCE:LINE:COLUMN`, or just the source if the position is unknown.
+ */
 function formatPosition(template: Template, rendering: Rendering, id: string): string {
 	const source = rendering.sourceOf?.(id) ?? template.name;
 	const place = rendering.placeOf?.(id);

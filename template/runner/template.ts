@@ -14,7 +14,10 @@ export interface Rendering {
 	 * start at 1.
 	 */
 	readonly placeOf?: (id: string) => { readonly line: number; readonly column: number } | undefined;
-	/** Returns which source uses this dependency, if the template consists of several sources. */
+	/**
+	 * Returns the name of the file that uses this dependency, if the template consists of several files (partials or
+	 * group members).
+	 */
 	readonly sourceOf?: (id: string) => string | undefined;
 	/** The text, or the error that aborted the execution. */
 	readonly result: { readonly text: string } | { readonly failed: Error };

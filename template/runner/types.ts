@@ -5,40 +5,49 @@ import type { Dependency } from "../dependencies/index.ts";
 import type { Template } from "./template.ts";
 import type { Watches } from "./watches.ts";
 
-/** A template, and how its text is written and activated. */
+/** A template, together with the functions that write its text and run its command. */
 export interface RunnerTemplate {
 	readonly template: Template;
 	/** Whether a failed execution, write or command stops the runner. */
 	readonly errorFatal: boolean;
-	/** The quiescence wait for all renderings after the first. If undefined, there is no wait. */
+	/**
+	 * How long to wait for the data to stop changing before a new text is written. It does not apply to the first
+	 * rendering. If undefined, there is no wait.
+	 */
 	readonly wait?: { readonly minMs: number; readonly maxMs: number } | undefined;
-	/** What to do when the data could not be confirmed for `maxAgeMs`. If undefined, data never becomes too old. */
+	/**
+	 * What to do when reads of the data have been failing for `maxAgeMs`: `keep` the file, write an `empty` file, or
+	 * `fail`, which stops the runner. If undefined, data never becomes too old.
+	 */
 	readonly aging?: { readonly maxAgeMs: number; readonly onStale: "keep" | "empty" | "fail" };
 	/** Identifies the command, so that identical commands run only once per pass. Undefined if there is no command. */
 	readonly commandKey?: string;
 	/**
-	 * Reads the data that must be consistent in one transaction. Returns the values by ID, which may differ from the ones
-	 * that the template was executed with, or undefined if they are currently changing. Absent if the data does not need
-	 * to be consistent.
+	 * Reads the template's keys in one transaction, so that their values are consistent. Returns the values by ID, which
+	 * may differ from the ones that the template was executed with, or undefined if a key has just been created or
+	 * deleted. Absent if the data does not need to be consistent.
 	 */
 	readonly snapshot?: (
 		used: readonly Dependency[],
 		valueFor: (id: string) => unknown,
 	) => Promise<ReadonlyMap<string, unknown> | undefined>;
-	/**
-	 * Writes the text to its destination, and returns whether anything changed. `silent` means that the change needs no
-	 * command, and `change` describes the change. `isPending` means that an earlier run of the program did not complete
-	 * the command. Throws a DiscoError.
-	 */
+	/** Writes the text to its destination. Throws a DiscoError. */
 	readonly write: (text: string) => Promise<{
+		/** Whether any file has changed. */
 		readonly changed: boolean;
+		/** Whether the change takes effect without running the command. */
 		readonly silent?: boolean;
+		/** Whether an earlier run of the program wrote the file but did not complete its command. */
 		readonly isPending?: boolean;
+		/** Returns a diff of the change. */
 		readonly change?: () => string;
 	}>;
-	/** Returns the record of the command's attempts for a text. Absent if attempts are not stored. */
+	/**
+	 * Returns the on-disk record of how often the command has been attempted for a text. Absent if attempts are not
+	 * stored.
+	 */
 	readonly recordFor?: (text: string) => AttemptRecord;
-	/** The file that stores these records. */
+	/** The path of the marker file that stores the records of `recordFor`. */
 	readonly markPath?: string;
 	/** Runs the command of a changed template. Throws a DiscoError. */
 	readonly runCommand: () => Promise<void>;
@@ -53,7 +62,7 @@ export interface RunnerTemplate {
 	readonly rollBack?: (options: { readonly runsCommand: boolean }) => Promise<void>;
 }
 
-/** Stores the attempts of the `-exec` command. */
+/** A marker file that records the attempts of the `-exec` command, so that they are remembered across restarts. */
 export interface ExecMark {
 	readonly path: string;
 	recordFor(texts: readonly string[]): AttemptRecord;
@@ -91,14 +100,20 @@ export interface RunnerSettings {
 	readonly onRendered: (changed: boolean, isSkipped?: boolean) => Promise<DiscoError | undefined>;
 	/** Called when a template has been waiting for data for a while. */
 	readonly onWaiting: (template: Template, waits: readonly Waiting[]) => void;
-	/** Called with `stale` true when a template's data becomes too old, and with false when it is confirmed again. */
+	/** Called with `stale` true when a template's data becomes too old, and with false when its reads succeed again. */
 	readonly onStale: (template: Template, stale: boolean) => void;
-	/** Whether the text of a template can be replaced (`reloaded`) after it has failed permanently. */
+	/**
+	 * Whether templates are hot-reloaded. If so, the runner keeps running even if all of them have failed permanently,
+	 * because an edit may fix them.
+	 */
 	readonly reloads: boolean;
 	readonly onDebug: (message: string) => void;
-	/** Deduplicates queries between several programs. If undefined, this program sends all queries itself. */
+	/**
+	 * Deduplicates queries between several programs with the same templates: one of them, the leader, queries the data
+	 * and publishes it to the others. If undefined, this program sends all queries itself.
+	 */
 	readonly sharing?: {
-		/** Returns whether this program itself queries the data of the template at `position`. */
+		/** Returns whether this program is the leader for the template at `position`, and therefore queries its data. */
 		leads(position: number): boolean;
 		/** Publishes the data that a template was rendered from, if this program queries it. */
 		publish(position: number, data: ReadonlyMap<string, unknown>): void;
@@ -119,8 +134,12 @@ export interface Waiting {
 export interface TemplateReport {
 	readonly name: string;
 	/**
-	 * `failed` means that the template could not be rendered with the current data, so the file still has its previous
-	 * content. `stale` means that its data is too old.
+	 * The state is one of:
+	 *
+	 * - `waiting`: data is missing, or the first or a slow command is still running.
+	 * - `rendered`: the file is up to date.
+	 * - `failed`: the last attempt to render it, write it or run its command failed (see `error`).
+	 * - `stale`: the file was rendered, but its data is too old.
 	 */
 	readonly state: "waiting" | "rendered" | "failed" | "stale";
 	readonly waits: readonly Waiting[];
@@ -139,14 +158,19 @@ export interface TemplateReport {
 }
 
 export interface Counts {
+	/** Writes that changed a file. */
 	rendered: number;
+	/** New files that were rejected by the limits or the check command. */
 	refused: number;
+	/** Changes that were undone because the command or `verify` failed. */
 	rolledBack: number;
+	/** Failed executions, writes and commands that are not counted above. */
 	failed: number;
 }
 
 /** The reason why a runner stopped. */
 export type RunnerEnd =
+	/** `done` means that a single run (`once` or `parseOnly`) is complete, and `stopped` that `stop` was called. */
 	| { readonly kind: "done" | "stopped" }
 	/** `expire` was called while data was missing. */
 	| { readonly kind: "expired" }
@@ -158,7 +182,10 @@ export interface Runner {
 	run(): Promise<RunnerEnd>;
 	/** Stores new data for the dependency with this ID. */
 	received(id: string, value: unknown): void;
-	/** Executes every template again, because another program may now query their data (`sharing`). */
+	/**
+	 * Executes every template again. It is called when the deduplication leader changes, because that changes which data
+	 * this program must query.
+	 */
 	refresh(): void;
 	/** Reports whether the last read of the dependency succeeded. */
 	confirmed(id: string, succeeded: boolean): void;

@@ -5,8 +5,8 @@ import type { Dependency, Fetched, FetchOptions } from "../dependencies/index.ts
 import { createStartOrder, type StartOrder } from "./start-order.ts";
 
 /**
- * The minimum time between two responses of one watch, except after the first (test/conformance/template/RUNNER.md,
- * "Queries").
+ * The minimum time between a watch's response and its next read, which limits the rate of reads. It does not apply
+ * after the first response (test/conformance/template/RUNNER.md, "Queries").
  */
 const responseGapMs = 100;
 
@@ -26,12 +26,15 @@ const hangCheckIntervalMs = 10_000;
 const abortReason = new DiscoError("WATCH_ENDED", "the watch has ended");
 
 /**
- * Errors that a retry cannot resolve: a lookup that had to succeed immediately, and a source that does not have that
- * kind of data (etcd has only keys).
+ * Errors that a retry cannot resolve: a value that does not exist although `errOnFailedLookup` requires it, and a
+ * request for data that the source does not have (etcd has only keys).
  */
 const permanentErrors: ReadonlySet<string> = new Set(["LOOKUP_FAILED", "SOURCE_KEYS_ONLY"]);
 
-/** An error that persists until the server's configuration is changed. A daemon waits for that to happen. */
+/**
+ * An error that persists until the server's configuration is changed. A long-running process keeps retrying until that
+ * happens, but `-once` gives up immediately.
+ */
 const misconfigurationError = "ETCD_GATEWAY_OFF";
 
 export interface WatchSettings {
@@ -42,7 +45,9 @@ export interface WatchSettings {
 	/** Whether `fetch` combines concurrent key reads into one request. */
 	readonly joinsKeys: boolean;
 	readonly waitMs: number;
-	/** The maximum age of stale responses. 0 disables stale queries. */
+	/**
+	 * The maximum age of a response from a server other than the leader (a stale read). If 0, all reads go to the leader.
+	 */
 	readonly maxStaleMs: number;
 	/** The retry policy. If undefined, failed reads are not retried. An `attempts` of 0 means no limit. */
 	readonly retry?: { readonly attempts: number; readonly backoffMs: number; readonly maxBackoffMs: number } | undefined;
@@ -53,11 +58,11 @@ export interface WatchSettings {
 	/** Whether to stop after the first value (`-once`). */
 	readonly firstValueOnly: boolean;
 	/**
-	 * If false, a read whose response is empty because of the token's permissions is not retried. By default, it is
-	 * retried like any other failed read.
+	 * If false, a read that is denied because of the token's permissions is not retried. By default, it is retried like
+	 * any other failed read.
 	 */
 	readonly waitsForPermissions?: boolean;
-	/** Whether it is an error if a value still does not exist after one full wait. */
+	/** Whether it is an error if a value still does not exist after one blocking read has waited for it. */
 	readonly errOnFailedLookup: boolean;
 	/** Called when the agent reports that the value does not exist (yet). */
 	readonly onAbsent: (dependency: Dependency) => void;
@@ -104,7 +109,8 @@ export function createWatches(settings: WatchSettings): Watches {
 			},
 		};
 
-		// The loop starts in a later microtask, so that no callback is called during the caller's pass.
+		// Start the loop in a later microtask, so that no callback is called synchronously from `ensure`, in the middle of
+		// a runner's pass.
 		const ended = Promise.resolve().then(() => runWatch(dependency, settings, order, abort.signal, pulse));
 		running.set(dependency.id, { dependency, abort, ended, pulse });
 	}
@@ -157,12 +163,14 @@ interface RunningWatch {
 	readonly pulse: Heartbeat;
 }
 
-/** Distinguishes a watch that is waiting from one that is hung. */
+/**
+ * Distinguishes a watch that is waiting from one that is hung. A healthy watch extends its deadline before each read.
+ */
 interface Heartbeat {
-	/** The watch counts as hung if `beat` is not called before this time. */
+	/** The monotonic time after which the watch counts as hung. */
 	dueMs: number;
 	hasEnded: boolean;
-	/** Called when a read is about to start, either now or after the given pause. */
+	/** Moves the deadline so that it allows for one more read, which starts now or after `pauseMs`. */
 	beat(pauseMs?: number): void;
 }
 
@@ -242,7 +250,10 @@ interface Query {
 	readonly signal: AbortSignal;
 }
 
-/** Reads a dependency once. If a stale response is too old, reads it again from the leader. */
+/**
+ * Reads a dependency once. If stale reads are allowed and the server that responded is too far behind the leader, reads
+ * it again from the leader.
+ */
 async function read(dependency: Dependency, settings: WatchSettings, query: Query, pulse: Heartbeat) {
 	const stale = settings.maxStaleMs > 0;
 	const { index, waitMs, signal } = query;

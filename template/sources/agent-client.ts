@@ -11,15 +11,15 @@ import {
 import { nodeClock } from "../../lib/node/index.ts";
 import type { ConsulConfig, RuntimeConfig } from "../config/index.ts";
 
-/** The connection to the configured source. */
+/** The connection to the configured data source, which is either an agent or etcd. */
 export interface Source {
 	readonly client: Client;
 	/**
-	 * Wraps a client so that it fails instead of returning lists that are empty because of the token's permissions. With
-	 * `-compat`, returns the client unchanged.
+	 * Wraps a client so that it fails instead of returning a list that is empty only because the token may not read its
+	 * entries. With `-compat`, returns the client unchanged.
 	 */
 	readonly checked: (client: Client) => Client;
-	/** See `agentVariables`. */
+	/** The environment variables that pass the agent's address and credentials to child processes. */
 	readonly variables: Readonly<Record<string, string>>;
 }
 
@@ -37,7 +37,7 @@ export async function openSource(
 		const { createEtcdClient } = await import("./etcd-source.ts");
 		// The agent's token must not be sent to etcd, so only the TLS settings are shared.
 		const client = createEtcdClient({ address: etcdAddress, ...tlsOptions(consul) });
-		return { client, checked: (same) => same, variables: agentVariables(consul) };
+		return { client, checked: (unwrapped) => unwrapped, variables: agentVariables(consul) };
 	}
 
 	const options = compat ? agentOptions(consul) : withToolAccess(agentOptions(consul), process.env);
@@ -45,7 +45,8 @@ export async function openSource(
 	return {
 		client: createClient({ ...options, quickReads: true, onAllHidden, ...(tool === undefined ? {} : { tool }) }),
 		checked: (client) => (compat ? client : refuseHiddenReads(client, { hasToken, clock: nodeClock })),
-		// Child processes receive the profile's address, but not its token.
+		// The address may come from the user's login profile. Child processes receive that address, but not the profile's
+		// token.
 		variables: agentVariables({ ...consul, address: options.address ?? consul.address }),
 	};
 }
@@ -59,6 +60,7 @@ function agentOptions(config: ConsulConfig): ClientOptions {
 	return {
 		...(config.isAddressGiven === true ? { address: config.address } : {}),
 		...(tokenFile === undefined ? {} : { tokenFile }),
+		// A token file takes precedence over a token.
 		...(token === undefined || tokenFile !== undefined ? {} : { token }),
 		...(basicAuth === undefined ? {} : { basicAuth }),
 		...tlsOptions(config),

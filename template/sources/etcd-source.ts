@@ -47,6 +47,7 @@ interface Range {
  * keys.
  */
 export function createEtcdClient(options: ClientOptions): Client {
+	// The regular agent client is reused for its HTTP transport. Its API methods are replaced below.
 	const agent = createClient(options);
 
 	const throwUnreachable = (error: unknown): never => {
@@ -85,8 +86,8 @@ export function createEtcdClient(options: ClientOptions): Client {
 
 				const lines = text.split("\n");
 				text = lines.pop() ?? "";
-				// Any event is enough, because the keys are read again afterwards. The same goes for a cancellation, which etcd
-				// sends if the revision was compacted.
+				// Any event ends the wait, because the caller reads the keys again afterwards. So does a cancellation, which
+				// etcd sends if the revision was compacted.
 				if (lines.some(reportsChange)) return;
 			}
 			if (response.status !== 200) throw statusError(agent.address, response.status, text.slice(0, 4000));
@@ -107,6 +108,7 @@ export function createEtcdClient(options: ClientOptions): Client {
 
 		// Read the keys with and without a leading slash in one transaction, so that they are consistent.
 		const serializable = options.consistency === "stale";
+		// etcd runs the `success` operations of a transaction if its conditions hold, and this one has no conditions.
 		const success = ranges.map((range) => ({ request_range: { ...range, serializable } }));
 		const { header, responses = [] } = await call("/v3/kv/txn", { success }, signal);
 
@@ -125,16 +127,18 @@ export function createEtcdClient(options: ClientOptions): Client {
 	const kv: Client["kv"] = {
 		...unsupported<Client["kv"]>("this KV operation"),
 		async get(key, options) {
-			const response = await readPairs(keyRanges(key, false), options);
+			const response = await readPairs(keyRanges(key, /* isPrefix */ false), options);
 			return { ...response, value: response.value[0] };
 		},
-		list: (prefix, options) => readPairs(keyRanges(prefix, true), options),
+		list: (prefix, options) => readPairs(keyRanges(prefix, /* isPrefix */ true), options),
 	};
 
 	const txn: TxnClient = {
 		...unsupported<TxnClient>("this kind of transaction"),
+		// Supports only the read-only transactions of `keySnapshot`: a `get` requires its key to exist, and any other
+		// operation requires it not to exist.
 		async kv(operations) {
-			const { value } = await readPairs(operations.flatMap(({ key }) => keyRanges(key, false)));
+			const { value } = await readPairs(operations.flatMap(({ key }) => keyRanges(key, /* isPrefix */ false)));
 			const present = new Set(value.map(({ Key }) => Key));
 			const mismatchIndex = operations.findIndex(
 				({ verb, key }) => present.has(withoutLeadingSlash(key)) !== (verb === "get"),
@@ -162,6 +166,7 @@ export function createEtcdClient(options: ClientOptions): Client {
 	};
 }
 
+/** Returns whether a line from the watch stream reports an event or a cancellation. Error: `ETCD_REFUSED`. */
 function reportsChange(line: string): boolean {
 	if (line.trim() === "") return false;
 	const { result, error } = JSON.parse(line) as WatchLine;
@@ -188,7 +193,9 @@ function keysOnlyError(what: string): DiscoError {
 	);
 }
 
-/** Returns an API family whose calls all fail, because etcd has only keys. */
+/**
+ * Returns a stand-in for a group of client methods, such as `catalog`. Every call fails, because etcd has only keys.
+ */
 function unsupported<Family extends object>(what: string): Family {
 	return new Proxy({} as Family, { get: () => () => Promise.reject(keysOnlyError(what)) });
 }
@@ -196,6 +203,7 @@ function unsupported<Family extends object>(what: string): Family {
 /** Returns two ranges for a key or a prefix: one with a leading slash, and one without. */
 function keyRanges(text: string, isPrefix: boolean): readonly Range[] {
 	const key = withoutLeadingSlash(text);
+	// In etcd, the range from `\0` to `\0` means all keys.
 	if (isPrefix && key === "") return [{ key: base64("\0"), range_end: base64("\0") }];
 	return [`/${key}`, key].map((variant) => {
 		const bytes = Buffer.from(variant);

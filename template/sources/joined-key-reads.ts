@@ -17,6 +17,8 @@ const keysMax = 64;
 export function joinKeyReads(client: Client, clock: Clock): Get {
 	return joinReads<NonNullable<Parameters<Get>[1]>, Response>(clock, {
 		readsMax: keysMax,
+		// Only non-blocking reads from the local datacenter can be joined, and only with reads of the same consistency
+		// mode.
 		groupOf: ({ index = 0, datacenter, consistency = "default" }) =>
 			index > 0 || datacenter !== undefined ? undefined : consistency,
 		readAlone: client.kv.get,
@@ -31,17 +33,21 @@ export function joinKeyReads(client: Client, clock: Clock): Get {
 	});
 }
 
+/** Converts the response to a transaction into one result per key. */
 function splitTransaction(
 	keys: readonly string[],
 	{ value, ...response }: Awaited<ReturnType<Client["txn"]["get"]>>,
 ): readonly JoinedReadResult<Response>[] {
 	if (!value.committed) {
+		// One missing key fails the whole transaction. Read the keys that failed individually, and retry the others
+		// together.
 		const failed = new Set((value.errors ?? []).map(({ OpIndex }) => OpIndex));
 		const hasKnownFailures = keys.some((_, at) => failed.has(at));
 		return keys.map((_, at) => (hasKnownFailures && !failed.has(at) ? "together" : "alone"));
 	}
 
-	// The agent omits entries that the token is not allowed to read.
+	// The agent omits entries that the token is not allowed to read. If any entry is missing, read all keys individually,
+	// so that each gets its own response.
 	const { pairs } = value;
 	if (keys.some((key, at) => pairs[at]?.Key !== cleanKey(key))) return keys.map(() => "alone");
 	return (pairs as readonly KvPair[]).map((pair) => ({

@@ -2,21 +2,28 @@ import type { Clock } from "../../lib/env/index.ts";
 
 /** The maximum number of concurrent requests. */
 const requestsMax = 4;
-/** Fewer reads than this are sent individually, because joining them would save nothing. */
+/** The minimum number of reads to join. Fewer reads are sent individually, because joining them would save nothing. */
 const readsMin = 4;
 
-/** The result of one read within a joined request: either its response, or how to retry it. */
+/**
+ * The result of one read within a joined request. It is either the response, or an instruction to retry the read:
+ * `alone` in a request of its own, or `together` with the other reads that have this result.
+ */
 export type JoinedReadResult<Response> = { readonly response: Response } | "alone" | "together";
 
 interface JoinSettings<Options, Reply> {
 	/** Maximum number of reads in a request. */
 	readonly readsMax: number;
 	/**
-	 * Only reads in the same group share a request. Returns undefined if a read with these options must be sent alone.
+	 * Returns a key for a read's options. Only reads with the same key can share a request. Returns undefined if the read
+	 * must be sent alone.
 	 */
 	readonly groupOf: (options: Options) => string | undefined;
 	readonly readAlone: (name: string, options: Options) => Promise<Reply>;
-	/** Returns undefined if the agent, or a proxy in front of it, does not support such requests. */
+	/**
+	 * Sends several reads in one request, and returns one result per name. Returns undefined if the agent, or a proxy in
+	 * front of it, does not support such requests.
+	 */
 	readonly readTogether: (
 		names: readonly string[],
 		options: Options,
@@ -28,7 +35,10 @@ interface PendingRead<Options, Result> {
 	readonly options: Options;
 	readonly group: string;
 	readonly resolve: (response: Result) => void;
-	/** Sends the read on its own. If the caller has cancelled it, this fails immediately with the usual error. */
+	/**
+	 * Sends the read on its own. If the caller has cancelled it, this fails immediately with the client's normal abort
+	 * error.
+	 */
 	readonly readAlone: () => void;
 }
 
@@ -60,7 +70,10 @@ export function joinReads<Options extends { readonly signal?: AbortSignal | unde
 		}
 	}
 
-	/** Never fails, because the reads of a failed request are retried individually. */
+	/**
+	 * Sends a batch of reads and settles each of them. It never rejects, because the reads of a failed request are
+	 * retried individually.
+	 */
 	async function readAll(reads: readonly Read[]): Promise<void> {
 		const parts = await tryReadTogether(reads);
 
@@ -87,7 +100,7 @@ export function joinReads<Options extends { readonly signal?: AbortSignal | unde
 			isUnsupported ||= parts === undefined;
 			return parts;
 		} catch {
-			// Each read is sent again, and reports its own error.
+			// The caller then sends each read individually, so that each reports its own error.
 			return undefined;
 		}
 	}
@@ -105,13 +118,14 @@ export function joinReads<Options extends { readonly signal?: AbortSignal | unde
 				resolve(response);
 			};
 			const sendAlone = () => {
-				// The joined request of a cancelled read may fail later. Do not read again then, because nothing would handle
-				// the error.
+				// A read that was cancelled has already ended, but its joined request may still fail later and call this again.
+				// Do not read again in that case, because nothing would handle the error.
 				if (!hasEnded) end(readAlone(name, options));
 			};
 
 			signal?.addEventListener("abort", sendAlone);
 			const waitingCount = waiting.push({ name, options, group, resolve: end, readAlone: sendAlone });
+			// The first waiting read schedules the request, so that all reads that start in the same tick can join it.
 			if (waitingCount === 1) clock.after(0, start);
 		});
 	};

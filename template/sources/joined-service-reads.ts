@@ -5,15 +5,16 @@ import { joinReads } from "./joined-reads.ts";
 type Service = Client["health"]["service"];
 
 /**
- * The number of services per request. The agent allows twice as many, but only 64 watches read at a time, so with a
- * single request the agent would be idle while this program handles the response.
+ * The maximum number of services per request. The agent allows 64, but that is also the number of watches that read at
+ * a time. Splitting them into two requests keeps the agent busy with one while this program handles the response to the
+ * other.
  */
 const servicesMax = 32;
 
 /**
  * Returns a replacement for `client.health.service` for programs that start with many services. With a disco agent,
- * reads that start at the same time share requests. Consul returns 404 for the first such request, and then receives
- * one request per service.
+ * reads that start at the same time share requests. Consul does not support such requests and returns 404 for the first
+ * one, after which each service is read individually.
  */
 export function joinServiceReads({ health }: Client, clock: Clock): Service {
 	return joinReads<NonNullable<Parameters<Service>[1]>, Awaited<ReturnType<Service>>>(clock, {

@@ -8,8 +8,10 @@ import type { NomadRead } from "../dependencies/index.ts";
 const responseTimeoutMs = 15_000;
 
 /**
- * Returns a function that reads from Nomad. With `compat`, a list that the token is not allowed to read is returned as
- * empty. Read errors: `READ_DENIED`, `NOMAD_STATUS`, `ANSWER_INVALID`, and connection errors.
+ * Returns a function that reads from Nomad. Settings that are not configured are taken from the `NOMAD_*` environment
+ * variables. With `compat`, a list of variables that the token is not allowed to read is returned as empty.
+ *
+ * Read errors: `READ_DENIED`, `NOMAD_STATUS`, `ANSWER_INVALID`, and connection errors.
  */
 export function nomadReader(layer: NomadLayer, variables: Variables, compat: boolean): NomadRead {
 	const variable = (name: string) => variables[`NOMAD_${name}`]?.trim() || undefined;
@@ -31,6 +33,7 @@ export function nomadReader(layer: NomadLayer, variables: Variables, compat: boo
 		for (const [name, value] of [...Object.entries(defaults), ...Object.entries(parameters)])
 			if (value) query.set(name, value);
 
+		// Nomad adds up to 1/16 of the wait time as jitter.
 		const timeoutMs = responseTimeoutMs + (index > 0 ? waitMs + waitMs / 16 : 0);
 		const response = await connection.send({ method: "GET", target: `${path}?${query}`, headers, timeoutMs, signal });
 		const { status, text } = response;
@@ -39,8 +42,9 @@ export function nomadReader(layer: NomadLayer, variables: Variables, compat: boo
 			lastContactMs: Number(response.headers["x-nomad-lastcontact"] ?? 0),
 		};
 
-		const isMissing = status === 404 && path.startsWith("/v1/var/");
-		if (isMissing || (status === 403 && compat && path === "/v1/vars")) return { ...meta, value: undefined };
+		const isMissingVariable = status === 404 && path.startsWith("/v1/var/");
+		const isHiddenList = status === 403 && compat && path === "/v1/vars";
+		if (isMissingVariable || isHiddenList) return { ...meta, value: undefined };
 
 		const summary = `Nomad returned ${status} for GET ${path}`;
 		if (status === 403)
@@ -50,7 +54,7 @@ export function nomadReader(layer: NomadLayer, variables: Variables, compat: boo
 		try {
 			return { ...meta, value: JSON.parse(text) };
 		} catch {
-			// The parser's error may quote a secret.
+			// Leave out the parser's error, because it may quote a secret.
 			throw new DiscoError("ANSWER_INVALID", `${summary}, but the body is not JSON; check the address`);
 		}
 	};

@@ -6,8 +6,8 @@ import type { Dependency } from "../dependencies/index.ts";
 import type { Watches } from "../runner/index.ts";
 
 /**
- * Wraps the watches so that Vault dependencies go to the process's secrets, which handle renewals and retries
- * themselves. `otherPaths` are the destinations of all templates that use certificates.
+ * Wraps the watches so that Vault dependencies are handled by `secrets`, which renews and retries them itself. All
+ * other dependencies go to `watches`. `otherPaths` are the destinations of all templates that use certificates.
  */
 export function withSecrets(
 	watches: Watches,
@@ -17,8 +17,8 @@ export function withSecrets(
 ): Watches {
 	const running = new Map<string, AbortController>();
 	/**
-	 * The secrets that were first used in this pass. Their watches start after the pass, when all files of a certificate
-	 * are known.
+	 * The secrets that were first used in the current pass over the templates. Their watches do not start until `release`
+	 * is called at the end of the pass, because only then are all files known that use the same certificate.
 	 */
 	const requested = new Map<string, { dependency: Dependency; request: SecretRequest; files: CertificateFile[] }>();
 	/** The secrets whose first read has not finished. */
@@ -38,6 +38,7 @@ export function withSecrets(
 			}
 		},
 		release(used) {
+			// The pass is over, so start watching the secrets that it requested.
 			for (const [id, { dependency, request, files }] of requested) {
 				if (isClosed || !used.has(id)) continue;
 				const abort = new AbortController();
@@ -82,7 +83,10 @@ function withReadCallback(listener: SecretListener, onRead: () => void): SecretL
 	};
 }
 
-/** While more initial reads than this are in progress, executing a template with partial data only wastes time. */
+/**
+ * The watches count as busy while more than this many secrets are being read for the first time. Executing a template
+ * with partial data would only waste time then.
+ */
 const busyThreshold = 4;
 
 /** The abort reason. Without one, Node would create an error with a stack trace for each secret. */

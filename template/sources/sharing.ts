@@ -13,11 +13,12 @@ import type { DedupConfig, TemplateConfig } from "../config/index.ts";
 export type SharedData = ReadonlyMap<string, unknown>;
 
 /**
- * Implements deduplication (RUNNER.md). When several programs have the same templates, only the leader queries the
- * agent. It stores the data under a key that it has locked, and the other programs watch only that key.
+ * Implements deduplication (RUNNER.md). When several programs have the same template, only one of them, the leader,
+ * queries the agent for its data. The leader stores the data under a key that it has locked, and the other programs
+ * watch only that key.
  */
 export interface Sharing {
-	/** Returns whether this program itself queries the data of the template at `position`. */
+	/** Returns whether this program is the leader for the template at `position`, and therefore queries its data. */
 	leads(position: number): boolean;
 	/** Publishes the data from which the leader has rendered a template. */
 	publish(position: number, data: SharedData): void;
@@ -27,7 +28,7 @@ export interface Sharing {
 	close(): Promise<void>;
 }
 
-/** The flag of Consul's own lock command, which consul-template also sets. */
+/** The `Flags` value that marks a key as a lock. Consul's lock command and consul-template use the same value. */
 const lockFlag = 0x2ddccbc058a50c18n;
 const sessionName = "Consul-Template de-duplication";
 const retryMs = 5_000;
@@ -37,6 +38,7 @@ export interface SharingSettings {
 	readonly clock: Clock;
 	readonly config: DedupConfig;
 	readonly templates: readonly TemplateConfig[];
+	/** The source text of each template, in the same order as `templates`. */
 	readonly contents: readonly string[];
 	readonly waitMs: number;
 	readonly log: Logger;
@@ -53,12 +55,14 @@ export function createSharing(settings: SharingSettings): Sharing {
 	);
 
 	const leading = new Set<number>();
+	// The data that was last published for each template, to avoid writing the same data again.
 	const published = new Map<number, string>();
 	const abort = new AbortController();
 	const { signal } = abort;
 	const loops: Promise<void>[] = [];
 
 	const refusals = createRefusals();
+	// A permission error that was already logged is repeated only at debug level.
 	const warn = (subject: string, error: unknown) => {
 		const isNews = !(error instanceof Error) || refusals.isNews(subject, error);
 		log[isNews ? "warn" : "debug"](`(dedup) ${subject}: ${errorMessage(error)}`);
@@ -126,6 +130,7 @@ export function createSharing(settings: SharingSettings): Sharing {
 				if (holder === undefined && session !== undefined) {
 					const acquired = await client.kv.put(key, "", { acquire: session, flags: lockFlag, signal });
 					if (acquired) setLeading(position, true);
+					// Read the key again without blocking, to see who holds the lock now.
 					index = 0;
 				} else if (holder !== session) {
 					setLeading(position, false);

@@ -11,16 +11,21 @@ import { parseSpecTime } from "./spec-time.ts";
 export interface SpecCase {
 	readonly name: string;
 	readonly template: TemplateConfig;
-	/** The data by dependency ID, in the form used in messages and in the output of `record`: `kv.block(app/name)`. */
+	/**
+	 * The data by dependency ID. IDs have the form that appears in messages and in the output of `disco-template record`,
+	 * such as `kv.block(app/name)`.
+	 */
 	readonly data: Readonly<Record<string, unknown>>;
 	readonly environment: Readonly<Record<string, string>>;
 	readonly nowMs: number;
 	readonly expected: Expected;
 }
 
+/** The expected result of a test case. */
 export interface Expected {
-	/** The complete expected text, and the file that contains it (`-update` writes that file). */
+	/** The complete expected text. */
 	readonly text?: string | undefined;
+	/** The file that contains the expected text, if there is one. `-update` writes this file. */
 	readonly file?: string | undefined;
 	/** With `for_each`: the expected text of each destination. */
 	readonly files?: Readonly<Record<string, string>>;
@@ -30,7 +35,7 @@ export interface Expected {
 	readonly error?: string | undefined;
 	/** The IDs of the dependencies that the template must wait for. */
 	readonly waits?: readonly string[];
-	/** Whether to apply the template's limits and check to the text. */
+	/** Whether the text must also pass the template's limits and check command. */
 	readonly check: boolean;
 }
 
@@ -42,9 +47,9 @@ const caseKeys = ["name", ...sharedKeys, "expect", "text", "files", "contains", 
 type ErrorFactory = (reason: string) => DiscoError;
 
 /**
- * Reads the cases in a YAML or JSON file (docs/reference/templates.md "Preview and tests"). Paths in the file are
- * relative to its directory, and fields next to `cases` apply to all cases. Error: `SPEC_INVALID`, whose message begins
- * with the file's path.
+ * Reads the test cases in a spec, which is a YAML or JSON file (docs/reference/templates.md "Preview and tests"). Paths
+ * in the file are relative to its directory, and fields next to `cases` apply to all cases. Error: `SPEC_INVALID`,
+ * whose message begins with the file's path.
  */
 export async function readSpec(path: string): Promise<readonly SpecCase[]> {
 	const dir = dirname(resolve(path));
@@ -55,11 +60,13 @@ export async function readSpec(path: string): Promise<readonly SpecCase[]> {
 			return await parseSpecText(await readTextFile(file), name);
 		} catch (error) {
 			const reason = errorMessage(error);
+			// Do not repeat the path if the message already starts with it.
 			if (!reason.startsWith(path)) throw invalid(reason, error);
 			throw new DiscoError("SPEC_INVALID", reason, { cause: error });
 		}
 	};
 
+	// `data` is either an inline map or the name of a file that contains one.
 	const loadData = async (given: SpecValue, where: string): Promise<Readonly<Record<string, unknown>>> => {
 		const name = given.value;
 		const data = typeof name === "string" ? await parseFile(resolve(dir, name), name) : given;
@@ -115,22 +122,23 @@ function parseExpected(given: SpecValue, dir: string, invalid: ErrorFactory): Ex
 	const wholeText = text("text") ?? (file === undefined ? undefined : readExpectedFile(file, invalid));
 	const error = text("error");
 
+	const files = member(given, "files");
+	const waits = member(given, "waits");
 	return {
 		text: wholeText,
 		file,
-		...(member(given, "files").value === undefined
-			? {}
-			: { files: parseStringMap(member(given, "files"), "files", invalid) }),
+		...(files.value === undefined ? {} : { files: parseStringMap(files, "files", invalid) }),
 		contains: parseStringList(member(given, "contains"), "contains", invalid),
 		error,
-		...(member(given, "waits").value === undefined
-			? {}
-			: { waits: parseStringList(member(given, "waits"), "waits", invalid) }),
+		...(waits.value === undefined ? {} : { waits: parseStringList(waits, "waits", invalid) }),
 		check: parseBoolean(member(given, "check").value, "check", invalid),
 	};
 }
 
-/** Converts the values of keys and files to strings, so that `kv.block(port): 8080` needs no quotes. */
+/**
+ * Converts the data for KV keys and files to strings, exactly as written in the spec, so that `kv.block(port): 8080`
+ * needs no quotes.
+ */
 function withTextValues(value: PlainMap, written: PlainYaml | undefined): PlainMap {
 	const texts = isMap(written) ? written : {};
 	const entries = Object.entries(value).map(([id, item]): [string, PlainYaml] => {
@@ -169,8 +177,8 @@ function parseTemplateConfig(given: unknown, dir: string, invalid: ErrorFactory)
 }
 
 /**
- * Reads an expected file in the same way as a template's source, because both are saved by the same editors. Returns
- * undefined if it does not exist.
+ * Reads a file with expected output. It is decoded like a template's source, so that a byte-order mark or UTF-16 from
+ * the user's editor does not cause a mismatch. Returns undefined if the file does not exist.
  */
 function readExpectedFile(file: string, invalid: ErrorFactory): string | undefined {
 	try {
@@ -181,7 +189,10 @@ function readExpectedFile(file: string, invalid: ErrorFactory): string | undefin
 	}
 }
 
-/** Returns a value exactly as it was written, whether quoted or not. Returns undefined if the key is absent. */
+/**
+ * Returns a scalar as a string, exactly as it was written, whether quoted or not. Returns undefined if the key is
+ * absent.
+ */
 function parseString({ value, written }: SpecValue, key: string, invalid: ErrorFactory): string | undefined {
 	if (value === undefined) return undefined;
 	if (typeof written === "string") return written;

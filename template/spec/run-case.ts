@@ -52,11 +52,12 @@ export async function runCase(spec: SpecCase): Promise<CaseResult> {
 
 	const missing = rendering.missing.map(({ id }) => id);
 	if (expected.waits !== undefined) {
-		const [wanted, found] = [[...expected.waits].sort().join(", "), [...missing].sort().join(", ")];
-		return wanted === found
-			? passed()
-			: failed(`expected the template to wait for ${wanted}, but it waits for ${found || "nothing"}`);
+		const expectedIds = [...expected.waits].sort().join(", ");
+		const actualIds = [...missing].sort().join(", ");
+		if (expectedIds === actualIds) return passed();
+		return failed(`expected the template to wait for ${expectedIds}, but it waits for ${actualIds || "nothing"}`);
 	}
+
 	if (missing.length > 0)
 		return failed(
 			`the template waits for ${missing.join(", ")}, which is not in the data; available data: ${knownIds(data)}`,
@@ -65,6 +66,7 @@ export async function runCase(spec: SpecCase): Promise<CaseResult> {
 	if ("failed" in rendering.result) return checkExpectedError(rendering.result.failed.message, expected.error);
 	const { text } = rendering.result;
 	if (expected.error !== undefined) return failed(`rendered without the expected error "${expected.error}"`, text);
+
 	const difference = config.forEach === undefined ? textDifference(spec, text) : filesDifference(spec, text);
 	if (difference !== "") return failed(difference, text);
 
@@ -77,10 +79,14 @@ function passed(text?: string): CaseResult {
 	return { failure: undefined, text };
 }
 
-function checkExpectedError(message: string, wanted: string | undefined): CaseResult {
-	if (wanted !== undefined && message.includes(wanted)) return passed();
+/**
+ * Returns the result of a case whose template failed with `message`. The case passes if that contains the expected
+ * text.
+ */
+function checkExpectedError(message: string, expectedText: string | undefined): CaseResult {
+	if (expectedText !== undefined && message.includes(expectedText)) return passed();
 	return {
-		failure: wanted === undefined ? message : `expected the error "${wanted}", got "${message}"`,
+		failure: expectedText === undefined ? message : `expected the error "${expectedText}", got "${message}"`,
 		text: undefined,
 	};
 }
@@ -89,6 +95,7 @@ function knownIds(data: SpecCase["data"]): string {
 	return Object.keys(data).sort().join(", ") || "none";
 }
 
+/** Describes how the text differs from the expectation. Returns an empty string if it matches. */
 function textDifference({ expected }: SpecCase, text: string): string {
 	const absent = expected.contains.filter((part) => !text.includes(part));
 	if (absent.length > 0)
@@ -97,6 +104,10 @@ function textDifference({ expected }: SpecCase, text: string): string {
 	return expected.file === undefined ? "" : `${expected.file} does not exist; run with -update to create it`;
 }
 
+/**
+ * Returns the diffs between the expected files and those of a `for_each` template. Returns an empty string if they
+ * match.
+ */
 function filesDifference({ expected }: SpecCase, bundle: string): string {
 	const found = new Map(parseBundle(bundle).map(({ destination, text }) => [destination, text]));
 	const wanted = expected.files ?? {};

@@ -1,8 +1,9 @@
 import type { PlainYaml } from "../../lib/yaml/index.ts";
 
 /**
- * A value in a spec. `written` is the same value with every scalar exactly as it was written (`010`, `1.10`), for
- * fields that contain text.
+ * A value in a spec (a file with test cases), in two forms. `value` is parsed as normal YAML. `written` has the same
+ * structure, but keeps every scalar as the string that was written, so that text fields such as `010` or `1.10` are not
+ * turned into numbers.
  */
 export interface SpecValue {
 	readonly value: PlainYaml | undefined;
@@ -11,7 +12,7 @@ export interface SpecValue {
 
 export type PlainMap = Readonly<Record<string, PlainYaml>>;
 
-/** Reads YAML, which includes JSON. Errors: `YAML_INVALID`, with the name and the line. */
+/** Parses YAML, which includes JSON. Error: `YAML_INVALID`, whose message contains `name` and the line number. */
 export async function parseSpecText(text: string, name: string): Promise<SpecValue> {
 	const { plainYaml, readYaml } = await import("../../lib/yaml/index.ts");
 	return {

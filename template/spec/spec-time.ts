@@ -10,7 +10,8 @@ export function parseSpecTime(text: string, invalid: (reason: string) => DiscoEr
 	const [, date = "", day = ""] = rfc3339.exec(text) ?? [];
 	const timeMs = date === "" ? Number.NaN : Date.parse(text.replace(" ", "T").toUpperCase());
 
-	// JavaScript accepts the 30th of February and treats it as the 1st or 2nd of March.
+	// Check that the day exists, because JavaScript accepts the 30th of February and treats it as the 1st or 2nd of
+	// March.
 	const isRealDay = !Number.isNaN(timeMs) && new Date(date).getUTCDate() === Number(day);
 	if (isRealDay) return timeMs;
 	throw invalid(`time "${text}" is not an RFC 3339 time with a time zone, such as 2024-05-06T07:08:09Z`);

@@ -9,7 +9,10 @@ import { runCase } from "./run-case.ts";
 
 const flags = {
 	junit: { kind: "string", usage: "Write the results to this file in JUnit format", placeholder: "path" },
-	update: { kind: "bool", usage: "Write the expected files instead of comparing them" },
+	update: {
+		kind: "bool",
+		usage: "Overwrite the expected-output files with the actual output instead of comparing them",
+	},
 } as const;
 
 const help = `Usage: disco-template test [options] SPEC...

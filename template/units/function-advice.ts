@@ -1,6 +1,7 @@
 import { nearest } from "../../lib/text/nearest.ts";
 import { functionNames } from "../functions/index.ts";
 
+/** The consul-template functions that we do not support, each with the reason. */
 const notSupported: Readonly<Record<string, string>> = {
 	...withReason("partitions and peers are not supported", ["partitions", "exportedServices", "importedServices"]),
 };

@@ -43,8 +43,8 @@ export async function loadTemplate(config: TemplateConfig, deps: RenderingDepend
 }
 
 /**
- * Makes invisible characters in an error message visible. Errors quote values, and the cause is often a byte-order mark
- * or a carriage return in such a value.
+ * Makes invisible characters in an error message visible. Errors quote values, and the cause is often an invisible
+ * byte-order mark or carriage return in such a value.
  */
 function showInvisibleIn(error: Error): void {
 	error.message = showInvisible(error.message);

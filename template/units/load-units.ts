@@ -8,7 +8,10 @@ import type { Member, Unit } from "./unit.ts";
 
 /** The loaded templates of a configuration. */
 export interface LoadedUnits {
-	/** The standalone templates in their configured order (deduplication depends on it), followed by the groups. */
+	/**
+	 * One unit for each standalone template, followed by one for each group. The standalone templates must stay in their
+	 * configured order, because deduplication identifies them by position.
+	 */
 	readonly units: readonly Unit[];
 	/** The templates that are reloaded when their source changes. */
 	readonly replaceable: readonly Replaceable[];
@@ -28,7 +31,8 @@ export async function loadUnits(
 
 	async function loadMember(template: TemplateConfig): Promise<Member> {
 		const loaded = await loadTemplate(template, deps).catch((error: unknown) => {
-			// consul-template parses a template when it executes it, so `error_fatal` also applies to its syntax.
+			// `-compat` implies `strict`, but a syntax error is still tolerated if `error_fatal` is false. This matches
+			// consul-template, which does not parse a template until it executes it.
 			const isTolerated = config.compat && template.errorFatal === false && errorCode(error) === "TEMPLATE_PARSE";
 			if (strict && !isTolerated) throw error;
 			return brokenTemplate(template, error);

@@ -24,17 +24,21 @@ import type { Lookup, Pacer, Rendering, RunnerTemplate, Template } from "../runn
 /** The maximum number of diff lines to log for a rejected change. */
 const excerptLines = 12;
 
-/** A template with its configuration. */
+/** A template of a unit, with its configuration. */
 export interface Member {
 	readonly template: Template;
 	readonly config: TemplateConfig;
 }
 
-/** Files that are written, checked and activated together: those of one template, or of all templates in a group. */
+/**
+ * Files that are written, checked and activated together: those of one standalone template, or of all templates in a
+ * group.
+ */
 export interface Unit {
 	/** The name of the group, or undefined for a standalone template. */
 	readonly group: string | undefined;
 	readonly members: readonly Member[];
+	/** What happens after the files change: the command, `verify`, and whether to roll back. */
 	readonly actions: ActionsConfig;
 	readonly wait: WaitConfig | undefined;
 }
@@ -44,7 +48,9 @@ export interface UnitDependencies {
 	readonly log: Logger;
 	/** Returns the environment variables for a command, which include the agent's address and credentials. */
 	readonly variablesFor: (filter: EnvironmentFilter) => Readonly<Record<string, string>>;
-	/** If set, nothing is written or run. The texts are printed instead, or their changes with `diff`. */
+	/**
+	 * If set, nothing is written or run. The texts are printed instead, or only their differences if `diff` is set too.
+	 */
 	readonly dry: boolean;
 	readonly diff: boolean;
 	/** Whether diffs also show files that use secrets. */
@@ -57,7 +63,10 @@ export interface UnitDependencies {
 	readonly noCommands: boolean;
 	readonly print: (text: string) => void;
 	readonly leftovers: Leftovers;
-	/** See `RunnerTemplate.snapshot`. Only groups use it. */
+	/**
+	 * Reads keys in one transaction, so that a group's files are rendered from consistent data. Standalone templates do
+	 * not use it.
+	 */
 	readonly snapshot: NonNullable<RunnerTemplate["snapshot"]>;
 	/** Decides whether HAProxy must reload a file, and is notified when it has done so. */
 	readonly haproxy?: Pick<Haproxy, "files" | "reloaded"> | undefined;
@@ -73,10 +82,12 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 
 	const { actions, wait } = unit;
 	const { command, verify } = actions;
+	// The runner handles one text per unit, so a unit with several files encodes them into one text, called a bundle.
 	const isBundle = unit.group !== undefined || unit.members.some(({ config }) => config.forEach !== undefined);
 	const template = isBundle ? bundleTemplates(unit) : (unit.members[0] as Member).template;
 	const label = unit.group === undefined ? (unit.members[0]?.config.destination ?? "") : `group "${unit.group}"`;
 
+	// For each member that removes its obsolete files (`prune`), the record of the files that it has written.
 	const owners = unit.members.map(({ config }) => (config.prune ? createOwnership(config.destination) : undefined));
 	const variables = () => deps.variablesFor(actions.commandEnvironment);
 	const fileCache: FileCache = new Map();
@@ -91,7 +102,7 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 		return {
 			settings: { ...(unit.members[member] as Member).config, destination },
 			text,
-			isSecret: secretFiles.has(member),
+			isSecret: secretFiles.hasUsedSecret(member),
 		};
 	}
 
@@ -109,6 +120,7 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 	async function run(errorPrefix: string, action: Command | undefined, timeoutMs: number): Promise<void> {
 		if (action === undefined) return;
 
+		// The output of `verify` is captured for the error message, whereas a command's output is passed through.
 		const capture = errorPrefix === "verify: ";
 		await runCommand(action, { environment: variables(), timeoutMs, capture }).catch((error: unknown) => {
 			throw new DiscoError(errorCode(error) ?? "COMMAND_FAILED", `${label}: ${errorPrefix}${errorMessage(error)}`, {
@@ -121,10 +133,14 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 
 	const runsCommands = !deps.dry && !deps.noCommands;
 	const { haproxy } = deps;
+	// The marker file records that the command is still due, so that it runs even if we are killed after writing.
 	const needsMark = command !== undefined && runsCommands && deps.marksPending;
 	const mark = needsMark ? new PendingMark(markedPath(unit), (message) => deps.log.warn(message)) : undefined;
 
-	/** Compares the new text of each destination with the file that HAProxy has loaded. */
+	/**
+	 * Compares the new text of each destination with the file that HAProxy has loaded. The result is `same` if no reload
+	 * is needed, `other` if one is, and `foreign` if the file has no server lines that we manage.
+	 */
 	async function compareWithLoaded(
 		files: readonly BundledFile[],
 	): Promise<ReadonlyMap<string, "foreign" | "same" | "other">> {
@@ -157,7 +173,8 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 				const loaded = await compareWithLoaded(files);
 
 				const publication = await publishFiles(files.map(toPublishedFile), check, fileCache, async (changing) => {
-					// A stream needs no mark, because it is written and its command is run at every start anyway.
+					// A stream (a device or pipe) needs no marker, because it is written and its command is run at every start
+					// anyway.
 					if (changing.some((file) => !file.isStream && loaded.get(file.destination) !== "same")) await mark?.set();
 				});
 				logRendered(
@@ -166,7 +183,9 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 				);
 
 				const secretMembers = new Map(
-					files.filter(({ member }) => secretFiles.has(member)).map((file) => [file.destination, file.member]),
+					files
+						.filter(({ member }) => secretFiles.hasUsedSecret(member))
+						.map((file) => [file.destination, file.member]),
 				);
 				for (const { destination, worldReadable } of publication.changed) {
 					const member = secretMembers.get(destination);
@@ -180,7 +199,8 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 				lastWrite = { publication, files: files.map(({ destination }) => destination) };
 
 				const needingReload = publication.changed.filter(({ destination }) => loaded.get(destination) !== "same");
-				// A file may have been written by a process that was killed before it ran the command.
+				// HAProxy may need a reload even if no file has changed now, because an earlier process may have been killed
+				// after writing the file but before running the command.
 				const hasUnloadedFile = [...loaded.values()].includes("other");
 				return {
 					changed: publication.changed.length > 0 || pruned.length > 0 || hasUnloadedFile,
@@ -226,24 +246,28 @@ export function createRunnerTemplate(original: Unit, deps: UnitDependencies): Ru
 						if (changed.some(({ previous }) => previous !== undefined)) {
 							await run("after restoring the old file: ", command, actions.commandTimeoutMs);
 						}
-						await haproxy?.files.loaded(files, true);
+						await haproxy?.files.loaded(files, /* wasRolledBack */ true);
 						await mark?.clear();
 					},
 				}),
 	};
 }
 
-/** Returns the record of a change's attempts. Changing the command or its timeout resets the attempts. */
+/**
+ * Returns the record of how often the command has been attempted for a text. Changing the command or its timeout resets
+ * the count.
+ */
 function attemptRecord(mark: PendingMark, { command, commandTimeoutMs }: ActionsConfig, text: string): AttemptRecord {
 	const record = mark.recordFor([JSON.stringify([command, commandTimeoutMs]), text]);
 
-	// Streams have no mark, because they are written and their command is run at every start anyway.
+	// Record attempts only if the marker exists. Streams have none, because they are written and their command is run at
+	// every start anyway.
 	return { read: record.read, write: async (used) => (mark.exists() ? record.write(used) : undefined) };
 }
 
 /**
- * Returns the path that a unit's pending mark is named after. This is its first destination, with the variable part of
- * a `for_each` destination flattened into one file name.
+ * Returns the path that a unit's marker file is named after. This is its first destination. In a `for_each`
+ * destination, the variable part is turned into a plain file name by replacing special characters with `_`.
  */
 function markedPath({ members }: Unit): string {
 	const { destination, forEach, leftDelimiter } = (members[0] as Member).config;
@@ -254,8 +278,8 @@ function markedPath({ members }: Unit): string {
 }
 
 /**
- * Combines the templates of a unit into one template, which is complete when all of them are, and fails if any of them
- * fails.
+ * Combines the templates of a unit into one template whose text is a bundle of their files. It is missing data if any
+ * of them is, and fails if any of them fails.
  */
 function bundleTemplates({ group, members }: Unit): Template {
 	const only = members.length === 1 ? members[0] : undefined;
@@ -292,7 +316,8 @@ function bundleTemplates({ group, members }: Unit): Template {
 					const part = parts.find(({ rendering }) => rendering.used.some((dependency) => dependency.id === id));
 					return part?.rendering.sourceOf?.(id) ?? part?.template.name;
 				},
-				placeOf: (id) => parts.map(({ rendering }) => rendering.placeOf?.(id)).find((label) => label !== undefined),
+				placeOf: (id) =>
+					parts.map(({ rendering }) => rendering.placeOf?.(id)).find((position) => position !== undefined),
 			};
 		},
 	};
@@ -307,6 +332,7 @@ interface MemberRendering {
 	readonly member: number;
 }
 
+/** The destinations of each member of a unit, by the member's index. */
 type Destinations = readonly (readonly string[])[];
 
 function destinationsByMember(files: readonly BundledFile[], members: number): Destinations {
@@ -356,7 +382,9 @@ async function printDryRun(
 	for (const [member, owner] of owners.entries()) {
 		for (const path of (await owner?.surplus(destinations[member] ?? [])) ?? []) {
 			changed = true;
-			deps.print(deps.diff ? await diff(path, undefined, secretFiles.has(member)) : `> ${path} would be removed\n`);
+			deps.print(
+				deps.diff ? await diff(path, undefined, secretFiles.hasUsedSecret(member)) : `> ${path} would be removed\n`,
+			);
 		}
 	}
 
@@ -369,8 +397,8 @@ async function currentText(path: string): Promise<string | undefined> {
 }
 
 /**
- * Logs the diff of a rejected change. It does so only if the file is world-readable, because other people can read the
- * log.
+ * Logs the diff of a rejected change. It does so only if the file is world-readable, because the log may be readable by
+ * users who are not allowed to read the file.
  */
 function logRejectedChange({ destination, previous, worldReadable }: PreparedFile, text: string, log: Logger): void {
 	if (!worldReadable) return;

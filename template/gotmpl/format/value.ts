@@ -1,4 +1,9 @@
-/** Implements Go's fmt for one value and one verb: `%v %+v %#v %T %d %s %q %x ...`. */
+/**
+ * Implements Go's fmt for one value and one verb: `%v %+v %#v %T %d %s %q %x ...`.
+ *
+ * The flags have the same names as in Go's source: `sharp` is `#` and `plus` is `+`, while `sharpV` means `%#v` (Go
+ * syntax) and `plusV` means `%+v` (with field names).
+ */
 import { elementType, isNilValue, itemsOf, pointee, sortedEntries, structFields } from "../access.ts";
 import { bytesOfText, textOfBytes } from "../bytes.ts";
 import { type GoType, uint8Type } from "../types.ts";
@@ -28,11 +33,13 @@ export function formatValue(value: GoValue, verb: string, flags: Readonly<Flags>
 	return formatNested(value, verb, flags, { depth: 0, methods: true });
 }
 
-/**
- * The context of the value that is being formatted. `depth` is needed because `&` is written only at the top level.
- * `methods` is false inside the error notation for a wrong verb, where `String` and `Error` are not called.
- */
-type FormatContext = { readonly depth: number; readonly methods: boolean };
+/** The context of the value that is being formatted. */
+type FormatContext = {
+	/** How deeply the value is nested. Go prints a pointer as `&{...}` only at depth 0, and as an address below it. */
+	readonly depth: number;
+	/** Whether to call the value's `Error` or `String` method. False inside the error notation for a wrong verb. */
+	readonly methods: boolean;
+};
 
 function formatNested(value: GoValue, verb: string, flags: Readonly<Flags>, context: FormatContext): string {
 	const type = typeOf(value);
@@ -94,13 +101,13 @@ function formatKind(
 		case "int16":
 		case "int32":
 		case "int64":
-			return formatIntegerVerb(raw as number | bigint, true, verb, flags);
+			return formatIntegerVerb(raw as number | bigint, /* signed */ true, verb, flags);
 		case "uint":
 		case "uint8":
 		case "uint16":
 		case "uint32":
 		case "uint64":
-			return formatIntegerVerb(raw as number | bigint, false, verb, flags);
+			return formatIntegerVerb(raw as number | bigint, /* signed */ false, verb, flags);
 	}
 }
 
@@ -159,7 +166,7 @@ function formatHexBytes(bytes: Uint8Array, verb: "x" | "X", flags: Readonly<Flag
 	const truncated = [...bytes.subarray(0, flags.precision ?? bytes.length)];
 	const pairs = truncated
 		.map((byte) => byte.toString(16).padStart(2, "0"))
-		.map((p) => (verb === "X" ? p.toUpperCase() : p));
+		.map((pair) => (verb === "X" ? pair.toUpperCase() : pair));
 
 	const prefix = flags.sharp && pairs.length > 0 ? `0${verb}` : "";
 	return pad(flags.space ? pairs.map((pair) => prefix + pair).join(" ") : prefix + pairs.join(""), flags);
@@ -174,6 +181,7 @@ function formatSlice(
 ): string {
 	const items = itemsOf(value);
 	const elem = elementType(value);
+	// With a string verb, Go formats a byte slice as text instead of as a list.
 	if (elem === uint8Type && "sqxX".includes(verb)) {
 		return formatString(textOfBytes(Uint8Array.from(items as readonly number[])), verb, flags) ?? "";
 	}
@@ -210,6 +218,10 @@ function formatStruct(
 	return flags.sharpV ? `${type}{${texts.join(", ")}}` : `{${texts.join(" ")}}`;
 }
 
+/**
+ * Formats the address of a pointer, function or channel, where 0 means nil. With `%v` and `%p`, the `#` flag removes
+ * the `0x` prefix instead of adding it, so the flag is inverted.
+ */
 function formatAddress(at: number, type: string, verb: string, flags: Readonly<Flags>): string | undefined {
 	switch (verb) {
 		case "v":
@@ -234,7 +246,10 @@ function formatWrongVerb(value: GoValue, verb: string, flags: Readonly<Flags>): 
 	return `%!${verb}(${typeText(value)}=${formatNested(value, "v", flags, { depth: 0, methods: false })})`;
 }
 
-/** Formats values as Go's `Sprint` does: with a space between two values if neither is a string. */
+/**
+ * Formats values as Go's `Sprint` does, with a space between two values if neither is a string. Returns the pieces of
+ * the output.
+ */
 export function printValues(values: readonly GoValue[]): string[] {
 	const parts: string[] = [];
 	let previousIsText = true;

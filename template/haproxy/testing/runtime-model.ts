@@ -14,6 +14,7 @@ export interface ModelServer {
 	connections: number;
 }
 
+/** The state of a simulated HAProxy. Tests can read and change it directly. */
 export interface Model {
 	readonly backends: Map<string, ModelServer[]>;
 	version: string;
@@ -23,19 +24,21 @@ export interface Model {
 	/** If set, `add server` is rejected with this reply. */
 	refusal: string | undefined;
 	/**
-	 * Backends with `balance source` or a similar algorithm: servers cannot be added, and weights can only be 0 or the
-	 * initial one.
+	 * The backends with a static algorithm such as `balance source`. In these, servers cannot be added, and a weight can
+	 * only be 0 or the initial one.
 	 */
 	readonly statics: Set<string>;
-	/** All commands that changed something. */
+	/** All commands that were received, except for `show` commands. */
 	readonly log: string[];
 	/** The lowest number of servers that were receiving requests in any backend, measured after each command. */
 	fewest: number;
+	// Executes a Runtime API command and returns HAProxy's reply.
 	ask(command: string): string;
 }
 
 /**
- * The first 19 columns of `show servers state`. All are needed, because images/haproxy/fence.ts reads them by position.
+ * The first 19 columns of `show servers state`. All of them are needed, because the code in images/haproxy/ reads them
+ * by position.
  */
 const columns = [
 	"be_id be_name srv_id srv_name srv_addr srv_op_state srv_admin_state srv_uweight srv_iweight",
@@ -66,9 +69,10 @@ export function createModel(version = "2.6.12"): Model {
 			}
 			if (command === "show backend") return `# name\n${[...model.backends.keys()].join("\n")}\n\n`;
 
-			const only = /^show servers state(?: (\S+))?$/.exec(command);
-			if (only?.[1] !== undefined && !model.backends.has(only[1])) return "Can't find backend.\n\n";
-			if (only !== null) return showServersState(only[1]);
+			const showState = /^show servers state(?: (\S+))?$/.exec(command);
+			const onlyBackend = showState?.[1];
+			if (onlyBackend !== undefined && !model.backends.has(onlyBackend)) return "Can't find backend.\n\n";
+			if (showState !== null) return showServersState(onlyBackend);
 
 			model.log.push(command);
 			const reply = applyCommand(command, experimental);
