@@ -7,8 +7,8 @@ import { isHttpStatus } from "./errors.ts";
 import { callOptions, type ReadOptions, type ReadResult } from "./http/read.ts";
 
 /**
- * By default, client agents cache a token's permissions for 30 s, while the servers already filter entries by its new
- * permissions.
+ * How long an agent may keep reporting a permission that the token has lost. By default, client agents cache a token's
+ * permissions for 30 s, while the servers already filter entries by its new permissions.
  */
 const cachedPermissionsMs = 35_000;
 /** Maximum number of reads whose history is kept. */
@@ -22,23 +22,27 @@ interface ReadPermission {
 
 /** The permissions that a read requires. */
 interface Requirements {
-	/** The permission for the service or node that the read asks for. */
+	/** The permission for the service or node that the read requests by name. */
 	readonly named?: ReadPermission;
-	/** The permission for the entries in the result. Its first name is the prefix that covers all of them. */
+	/** The permission for the entries in the result. Its first name is a prefix that covers all possible entries. */
 	readonly entries?: ReadPermission;
-	/** Set if the token only needs permission for the entries that exist, such as the nodes of a service. */
+	/**
+	 * Set if the token needs `entries` only for the entries that exist. For example, a service without instances is on no
+	 * node, so reading it requires no node permission.
+	 */
 	readonly isIncidental?: true;
 }
 
-/** The history of one read. */
+/** The earlier results of one read, which help to judge its next empty result. */
 interface ReadHistory {
 	/**
-	 * An entry from the last non-empty result. A token that can still read it does not need permission for the whole
-	 * prefix.
+	 * The name of an entry from the last non-empty result. A token that can still read this entry does not need
+	 * permission for the whole prefix.
 	 */
 	seen?: string;
-	/** When the agent started hiding all entries, even though it reports that the token may read them. */
+	/** When the agent started hiding all entries, even though it reported that the token may read them. */
 	hiddenSinceMs?: number;
+	// Whether the last read failed with `READ_DENIED`.
 	wasRefused?: boolean;
 }
 
@@ -66,11 +70,13 @@ export function refuseHiddenReads(
 		isFiltered: boolean,
 		options: ReadOptions,
 	) {
-		// Agents report that they have filtered out entries, but only to callers that send a token.
+		// Agents report that they have filtered out entries, but only to callers that send a token. Without a token, a
+		// result can therefore never be known to be complete.
 		const isComplete = hasToken && !isFiltered;
 		const { named, entries } = requirements;
 		const permissions: ReadPermission[] = named === undefined ? [] : [named];
-		if (entries !== undefined && !(isComplete && requirements.isIncidental)) {
+		const canSkipEntries = isComplete && requirements.isIncidental === true;
+		if (entries !== undefined && !canSkipEntries) {
 			permissions.push({
 				...entries,
 				names: history.seen === undefined ? entries.names : [...entries.names, history.seen],
@@ -80,6 +86,8 @@ export function refuseHiddenReads(
 		const missing = await missingPermissions(client, permissions, isComplete, options);
 		if (missing.length > 0) return formatDenial(missing, hasToken);
 
+		// The agent says that the token has the permissions. If an entry that was visible is now filtered out, that may
+		// come from the agent's outdated cache, so distrust the result until the cache has expired.
 		if (!isFiltered || history.seen === undefined) return undefined;
 		history.hiddenSinceMs ??= clock.monotonicMs();
 		if (clock.monotonicMs() - history.hiddenSinceMs >= cachedPermissionsMs) return undefined;
@@ -87,8 +95,8 @@ export function refuseHiddenReads(
 	}
 
 	/**
-	 * Performs a read, and verifies an empty result. `firstEntryName` returns the name of an entry in the result, or
-	 * undefined if it is empty.
+	 * Performs a read. If the result is empty, checks that the token has the permissions for it. `id` identifies the
+	 * read's history. `firstEntryName` returns the name of an entry in the result, or undefined if the result is empty.
 	 */
 	async function checkedRead<Options extends ReadOptions, Value>(
 		id: string,
@@ -112,8 +120,8 @@ export function refuseHiddenReads(
 		history.wasRefused = reason !== undefined;
 		if (reason !== undefined) throw new DiscoError("READ_DENIED", reason);
 
-		// The token may have been granted the permission between the read and the check, so read again after an earlier
-		// denial.
+		// After an earlier denial, the token may have been granted the permission between this read and the check. The
+		// empty result would then be outdated, so read again without blocking.
 		return wasRefused ? checkedRead(id, requirements, { ...options, index: 0 }, read, firstEntryName) : response;
 	}
 
@@ -138,11 +146,13 @@ export function refuseHiddenReads(
 		health: {
 			...health,
 			service: checkedInstances("health", health.service, (value) => value[0]?.Node.Node),
-			// Empty lists in this result are not checked. Callers read those services again with `service`, which relies on
-			// the history recorded here.
+			// This batch read does not check empty instance lists. Callers read such services again with `service`, which
+			// needs the entry names that are recorded here.
 			async services(names, options = {}) {
 				const response = await health.services(names, options);
-				for (const { Service, Instances } of response.deniesByDefault === true ? response.value : []) {
+				if (response.deniesByDefault !== true) return response;
+
+				for (const { Service, Instances } of response.value) {
 					const seen = Instances[0]?.Node.Node;
 					if (seen !== undefined)
 						histories.set(`${instancesId("health", Service, options)} ${options.datacenter ?? ""}`, { seen });
@@ -196,8 +206,8 @@ function permissionForAll(resource: ReadPermission["resource"]): ReadPermission 
 }
 
 /**
- * Returns the permission for listing a prefix. Templates use `ls "app"` for the keys that policies describe as
- * `key_prefix "app/"`.
+ * Returns the permission for listing a prefix. Both `app/` and `app` are accepted, because templates use `ls "app"` for
+ * the keys that policies describe as `key_prefix "app/"`.
  */
 function permissionForPrefix(prefix: string): ReadPermission {
 	const path = prefix.replace(/^\/+/, "");
@@ -205,8 +215,8 @@ function permissionForPrefix(prefix: string): ReadPermission {
 }
 
 /**
- * Asks the agent which of the permissions the token lacks. `isComplete` means that the empty result is known to hide
- * nothing.
+ * Queries the agent for the token's permissions, and returns those that are missing. `isComplete` means that the agent
+ * has confirmed that it filtered nothing out of the empty result.
  */
 async function missingPermissions(
 	client: Client,
@@ -224,11 +234,12 @@ async function missingPermissions(
 			({ resource }) => !responses.some(({ Resource, Allow }) => Resource === resource && Allow),
 		);
 	} catch (error) {
-		// Agents report their default policy even while access control is off.
+		// Agents report a default policy of deny even while access control is off. Nothing is hidden in that case.
 		if (isHttpStatus(error, 401) && error.body.includes("ACL support disabled")) return [];
 		if (!(error instanceof DiscoError) || error.code !== "HTTP_STATUS" || error.retryable) throw error;
 
-		// A proxy in front of the agent may only forward reads.
+		// The check was rejected, possibly by a proxy that forwards only GET requests. Accept the empty result only if it
+		// is known to be complete.
 		if (isComplete) return [];
 		throw new DiscoError(
 			"READ_DENIED",

@@ -1,5 +1,5 @@
 /// <reference types="node" preserve="true" />
-/** The HTTP API of an agent (disco's or Consul's) as a typed library. */
+/** A typed client library for the HTTP API of a disco or Consul agent. */
 export type * from "../lib/api/index.ts";
 export { DiscoError } from "../lib/errors.ts";
 export type {

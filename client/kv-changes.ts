@@ -6,7 +6,7 @@ import { type KvOriginOptions, originQuery } from "./kv.ts";
 import { kvPath } from "./kv-path.ts";
 
 export interface KvChangeOptions extends CallOptions, KvOriginOptions {
-	/** Returns what would change, without changing anything. */
+	/** If true, the call returns what would change, without changing anything. */
 	readonly dry?: boolean;
 }
 
@@ -59,6 +59,7 @@ function encodeEntry({ Key, Value, Flags }: Pick<KvPair, "Key" | "Value" | "Flag
 }
 
 export function createKvChangesClient(requester: Requester): KvChangesClient {
+	/** Sends a request that changes several keys, and returns the keys that it affected. */
 	async function change(
 		path: string,
 		options: KvChangeOptions,

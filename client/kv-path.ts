@@ -11,7 +11,7 @@ export function cleanKey(key: string): string {
 	return kept.join("/") + (key.endsWith("/") && kept.length > 0 ? "/" : "");
 }
 
-/** Returns the URL path of a key, under `/v1/`. */
+/** Returns the URL path `/v1/ENDPOINT/KEY`, with the key normalized and URL-encoded. */
 export function kvPath(key: string, family = "kv"): string {
 	return `/v1/${family}/${cleanKey(key).split("/").map(encodeURIComponent).join("/")}`;
 }

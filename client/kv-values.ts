@@ -3,9 +3,10 @@ import type { ReadOptions, ReadResult } from "./http/read.ts";
 import type { CallOptions } from "./http/request.ts";
 import { type KvClient, kvText } from "./kv.ts";
 
-/** How many times `update` tries before it fails because other writers keep getting there first. */
+/** The maximum number of attempts that `update` makes while other clients keep changing the key. */
 const attemptsMax = 100;
 
+/** The result of an update callback. Undefined leaves the key unchanged. */
 type Value = string | Uint8Array | undefined;
 
 /** The KV client, with helpers for JSON values and for read-modify-write updates. */
@@ -24,6 +25,7 @@ export interface KvValuesClient extends KvClient {
 	): Promise<boolean>;
 }
 
+/** Adds `getJson` and `update` to a KV client. */
 export function withValues(kv: KvClient): KvValuesClient {
 	return {
 		...kv,
@@ -37,8 +39,10 @@ export function withValues(kv: KvClient): KvValuesClient {
 				const next = await change(pair && kvText(pair));
 				if (next === undefined) return false;
 
-				const condition = { cas: pair?.ModifyIndex ?? 0, ...(pair === undefined ? {} : { flags: pair.Flags }) };
-				if (await kv.put(key, next, { ...options, ...condition })) return true;
+				// A `cas` of 0 means that the key must still not exist. An existing key keeps its flags.
+				const cas = pair?.ModifyIndex ?? 0;
+				const existingFlags = pair === undefined ? {} : { flags: pair.Flags };
+				if (await kv.put(key, next, { ...options, cas, ...existingFlags })) return true;
 			}
 
 			throw new DiscoError(

@@ -14,29 +14,31 @@ import { cleanKey, kvPath } from "./kv-path.ts";
 
 /** disco only: records in the key's history who changed it, and why. */
 export interface KvOriginOptions {
+	/** The reason for the change. */
 	readonly note?: string | undefined;
 	/** Name of the author. With access control, the description of the token is stored instead. */
 	readonly author?: string;
 }
 
 export interface KvPutOptions extends CallOptions, KvOriginOptions {
-	/** A number from 0 to 2^64-1 for your own use. */
+	/** An application-defined number from 0 to 2^64-1, which is stored with the key. */
 	readonly flags?: number | bigint;
 	/** Writes only if the key still has this `ModifyIndex`. With 0, writes only if the key does not exist. */
 	readonly cas?: number;
-	/** Locks the key for this session. */
+	/** Locks the key for the session with this ID. */
 	readonly acquire?: string;
-	/** Releases the lock of this session. */
+	/** Releases the lock that the session with this ID holds on the key. */
 	readonly release?: string;
 }
 
 export interface KvDeleteOptions extends CallOptions, KvOriginOptions {
 	/** Deletes all keys that start with this one. */
 	readonly recurse?: boolean;
+	/** Deletes the key only if it still has this `ModifyIndex`. */
 	readonly cas?: number;
 }
 
-/** `/v1/kv`: keys and values. Pass keys as they are, without encoding. */
+/** `/v1/kv`: keys and values. Pass keys as they are; the client URL-encodes them. */
 export interface KvClient {
 	/** Returns an entry, or undefined if the key does not exist. */
 	get(key: string, options?: ReadOptions): Promise<ReadResult<KvPair | undefined>>;
@@ -108,6 +110,7 @@ export function createKvClient(requester: Requester): KvClient {
 	};
 }
 
+/** Returns the query parameters that record who changed a key, and why. */
 export function originQuery({ note, author }: KvOriginOptions): Readonly<Record<string, QueryValue>> {
 	return { note, author };
 }
@@ -122,6 +125,7 @@ export function kvText(pair: KvPair): string {
 	return kvBytes(pair).toString("utf8");
 }
 
+/** Writes or deletes a key. Returns false if the agent reports that the request's condition was not met. */
 async function writeKey(
 	requester: Requester,
 	method: "PUT" | "DELETE",

@@ -6,20 +6,23 @@ import type { KvClient } from "./kv.ts";
 import { cleanKey } from "./kv-path.ts";
 import type { SessionClient } from "./session.ts";
 
-/** Flags that mark the keys as locks, so that other tools recognise them. Consul uses the same numbers. */
+/**
+ * Flags that mark the keys as locks or semaphores, so that other tools recognize them. Consul uses the same numbers.
+ */
 const lockFlags = 3304740253564472344n;
 const semaphoreFlags = 16210313421097356768n;
 
 /**
- * The session's TTL. The session is renewed at half this interval. If the holder fails, the lock is freed after this
- * time.
+ * The session's TTL. The session is renewed at half this interval. If the holder crashes, its session expires after
+ * this time, which frees the lock.
  */
 const sessionTtlMs = 15_000;
 /**
- * The delay between attempts while a key cannot be locked because its previous holder's session has just ended
- * (lock-delay).
+ * The delay after a failed request, and between attempts to lock a key during its lock-delay (the period after the
+ * previous holder's session has ended, in which the agent rejects new holders).
  */
 const retryMs = 1_000;
+/** The maximum wait of each blocking query. */
 const waitMs = 15_000;
 
 /** The parts of a client that locks use. */
@@ -45,7 +48,7 @@ export interface LockOptions {
 	readonly client: LockingClient;
 	/** The lock is the key `.lock` below this prefix. */
 	readonly prefix: string;
-	/** Number of processes that can hold the lock at the same time. */
+	/** Number of processes that can hold the lock at the same time. With more than one, the lock is a semaphore. */
 	readonly holders: number;
 	/** Name of the session. */
 	readonly name: string;
@@ -58,16 +61,18 @@ export interface LockOptions {
 }
 
 /**
- * Waits for a lock. Returns undefined if `signal` was aborted first. Most programs use `client.lock` instead. Error:
- * `LOCK_CONFLICT`.
+ * Waits for a lock or a semaphore. Returns undefined if `signal` was aborted first. Most programs use `client.lock`
+ * instead. Error: `LOCK_CONFLICT`.
+ *
+ * The protocol is Consul's. A lock is the key `PREFIX/.lock`, acquired with a session. For a semaphore, each process
+ * acquires its own contender key `PREFIX/SESSION`, and adds its session to the list of holders in `PREFIX/.lock` if
+ * that list has room.
  */
 export async function acquireLock(options: LockOptions): Promise<HeldLock | undefined> {
 	const { client, name, holders, signal } = options;
-	const sessionRequest = {
-		Name: name,
-		TTL: `${sessionTtlMs / 1000}s`,
-		...(holders > 1 ? { Behavior: "delete" as const } : {}),
-	};
+	// A semaphore's contender key is deleted together with its session, so that crashed processes leave no keys behind.
+	const behavior = holders > 1 ? { Behavior: "delete" as const } : {};
+	const sessionRequest = { Name: name, TTL: `${sessionTtlMs / 1000}s`, ...behavior };
 	const session = await client.session.create(sessionRequest, { signal }).catch((error: unknown) => {
 		if (!signal.aborted) throw error;
 		// If the agent created the session anyway, it expires after its TTL.
@@ -113,12 +118,18 @@ export async function acquireLock(options: LockOptions): Promise<HeldLock | unde
 }
 
 interface LockContext extends LockOptions {
+	/** The key `PREFIX/.lock`. */
 	readonly key: string;
+	/** The ID of our session. */
 	readonly session: string;
+	/** The key `PREFIX/SESSION`, which shows that this process is alive. Only semaphores use it. */
 	readonly contender: string;
 }
 
-/** Renews the session until `signal` is aborted. If the session no longer exists, the lock is lost. */
+/**
+ * Renews the session until `signal` is aborted. Aborts `lost` if the session no longer exists, or if too many renewals
+ * fail in a row.
+ */
 async function renewSession(
 	client: LockingClient,
 	session: string,
@@ -147,6 +158,7 @@ async function renewSession(
 	}
 }
 
+/** Stops renewing the session, destroys it, and deletes the lock's key if no other process uses it. */
 async function endSession(context: LockContext, renewing: AbortController, renew: Promise<void>): Promise<void> {
 	const { client, session } = context;
 	renewing.abort();
@@ -155,6 +167,7 @@ async function endSession(context: LockContext, renewing: AbortController, renew
 	await removeIfUnused(context);
 }
 
+/** Waits until the key is free, and then acquires it. Returns false if `signal` is aborted first. */
 async function takeLock({ client, key, session, signal, tell }: LockContext): Promise<boolean> {
 	let index = 0;
 	let refused = false;
@@ -163,6 +176,7 @@ async function takeLock({ client, key, session, signal, tell }: LockContext): Pr
 			.get(key, { signal, index, waitMs, consistency: "consistent" })
 			.catch(unlessInterrupted(signal, index));
 		if (signal.aborted) return false;
+		// A proxy cut off the blocking query, so read again without blocking.
 		if (readIndex === undefined) {
 			index = 0;
 			continue;
@@ -177,8 +191,9 @@ async function takeLock({ client, key, session, signal, tell }: LockContext): Pr
 		}
 
 		index = 0;
-		// The key is free but our last attempt was refused, probably because of the lock-delay, so pause. There is no pause
-		// right after a refusal, because another program may simply have been faster.
+		// The key is free, yet our last attempt was rejected. The likely cause is the lock-delay, so pause before trying
+		// again. Pausing directly after the rejection would be too early, because another process may just have been
+		// faster.
 		if (refused) await pause(retryMs, nodeClock, signal);
 		if (await client.kv.put(key, "", { flags: lockFlags, acquire: session, signal })) return true;
 		refused = true;
@@ -186,12 +201,15 @@ async function takeLock({ client, key, session, signal, tell }: LockContext): Pr
 	return false;
 }
 
-/** The value of a semaphore's key, which lists its holders. */
+/** The JSON value of a semaphore's key: its limit, and the session IDs of its holders. */
 interface SemaphoreState {
 	readonly Limit: number;
 	readonly Holders: Readonly<Record<string, boolean>>;
 }
 
+/**
+ * Waits until the semaphore has a free slot, and then joins its holders. Returns false if `signal` is aborted first.
+ */
 async function takeSemaphore(context: LockContext): Promise<boolean> {
 	const { client, key, session, contender, holders, signal, prefix, tell } = context;
 	await client.kv.put(contender, "", { flags: semaphoreFlags, acquire: session, signal });
@@ -202,6 +220,7 @@ async function takeSemaphore(context: LockContext): Promise<boolean> {
 			.list(`${prefix}/`, { signal, index, waitMs, consistency: "consistent" })
 			.catch(unlessInterrupted(signal, index));
 		if (signal.aborted) return false;
+		// A proxy cut off the blocking query, so read again without blocking.
 		if (readIndex === undefined) {
 			index = 0;
 			continue;
@@ -217,7 +236,7 @@ async function takeSemaphore(context: LockContext): Promise<boolean> {
 			);
 		}
 
-		// A holder is alive only if its contender key still exists.
+		// A holder is alive only if its session still locks its contender key. Dead holders are dropped from the list.
 		const alive = new Set((pairs ?? []).filter((each) => each.Session).map((each) => each.Session));
 		const current = Object.keys(state.Holders).filter((holder) => alive.has(holder));
 		if (current.length >= holders) {
@@ -234,6 +253,7 @@ async function takeSemaphore(context: LockContext): Promise<boolean> {
 	return false;
 }
 
+/** Removes our session from the list of holders, retrying if another process changes the list at the same time. */
 async function leaveSemaphore({ client, key, session, contender, holders }: LockContext): Promise<void> {
 	for (;;) {
 		const pair = (await client.kv.get(key, { consistency: "consistent" })).value;
@@ -250,8 +270,8 @@ async function leaveSemaphore({ client, key, session, contender, holders }: Lock
 }
 
 /**
- * Deletes the key if it is free. If another program locks it at the same moment, its index changes and the delete has
- * no effect.
+ * Deletes the lock's key if no process holds or contends for it. If another process locks the key at the same moment,
+ * the key's index changes and the check-and-set delete has no effect.
  */
 async function removeIfUnused({ client, key, prefix, holders }: LockContext): Promise<void> {
 	try {
@@ -265,7 +285,10 @@ async function removeIfUnused({ client, key, prefix, holders }: LockContext): Pr
 	}
 }
 
-/** Watches the key while we hold the lock, and aborts `lost` if the session no longer owns it. */
+/**
+ * Watches our key while we hold the lock. Aborts `lost` if our session no longer locks the key, or if too many reads
+ * fail in a row.
+ */
 async function monitor(context: LockContext, signal: AbortSignal, lost: AbortController): Promise<void> {
 	const { client, key, session, contender, holders, monitorRetries } = context;
 	const watched = holders === 1 ? key : contender;
@@ -276,6 +299,7 @@ async function monitor(context: LockContext, signal: AbortSignal, lost: AbortCon
 		try {
 			const response = await client.kv.get(watched, { signal, index, waitMs, consistency: "consistent" });
 			failures = 0;
+			// If the index goes backwards, the agent has lost its data, so start again without blocking.
 			index = response.index >= index ? response.index : 0;
 			if (response.value?.Session !== session) lost.abort();
 		} catch {
@@ -287,6 +311,7 @@ async function monitor(context: LockContext, signal: AbortSignal, lost: AbortCon
 	}
 }
 
+/** Decodes a semaphore's base64 value. A missing value means that the semaphore has no holders yet. */
 function parseState(value: string | null, limit: number): SemaphoreState {
 	if (value === null) return { Limit: limit, Holders: {} };
 	try {
@@ -301,8 +326,8 @@ function parseState(value: string | null, limit: number): SemaphoreState {
 }
 
 /**
- * Returns an error handler for a blocking query that starts now. It turns an abort or a proxy timeout into an empty
- * result.
+ * Returns an error handler for a blocking query that starts now. It turns an abort or a proxy timeout into a result
+ * without an index, and rethrows any other error.
  */
 function unlessInterrupted(signal: AbortSignal, index: number) {
 	const startedAtMs = nodeClock.monotonicMs();

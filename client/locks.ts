@@ -11,8 +11,8 @@ export interface LockRequest {
 }
 
 /**
- * Distributed locks. They are compatible with `disco lock`, `consul lock` and Consul's Go library, so holders exclude
- * one another.
+ * Distributed locks. They use the same keys as `disco lock`, `consul lock` and Consul's Go library, so all of these can
+ * compete for the same lock.
  */
 export interface Locks {
 	/**

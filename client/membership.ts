@@ -7,9 +7,13 @@ import { write, writeJson } from "./http/write.ts";
 export interface JoinTokenInfo {
 	readonly ID: string;
 	readonly Kind: "server" | "client" | "datacenter";
-	/** The only node that the token admits, or empty for any node. For a datacenter, this is `*.NAME`. */
+	/**
+	 * The only node name that the token admits, or empty for any node. For a token of the kind `datacenter`, this is
+	 * `*.DATACENTER`.
+	 */
 	readonly Node: string;
 	readonly UsesLeft: number;
+	/** Whether agents that join with this token are denied the credentials for running a balancer. */
 	readonly NoBalancer?: boolean;
 	readonly Created: string;
 	readonly Expires: string;
@@ -17,7 +21,7 @@ export interface JoinTokenInfo {
 
 /**
  * An agent that was admitted to the cluster. The agents of another datacenter share a single entry with the node name
- * `*.NAME`.
+ * `*.DATACENTER`.
  */
 export interface AdmittedAgent {
 	readonly Node: string;
@@ -51,7 +55,7 @@ export interface ConsulAgentAdmission {
 	readonly Stage?: ClusterStage;
 	/** Gossip addresses of other agents. */
 	readonly Join: readonly string[];
-	/** The `host:port` of the server port on some of the servers. */
+	/** The RPC addresses (`host:port`) of some of the servers. */
 	readonly Servers: readonly string[];
 	readonly Tokens: { readonly Agent: string; readonly DNS: string };
 }
@@ -70,11 +74,11 @@ export interface ClusterStageReport {
 
 /** The CA that signs the agents' certificates, and the progress of its rotation. */
 export interface ClusterAuthority {
-	/** SHA-256 of its public key. */
+	/** The SHA-256 hash of the CA's public key. */
 	readonly ID: string;
 	/**
-	 * `trust`: agents are learning to trust the new CA. `renew`: they are getting certificates from it. `none`: no
-	 * rotation is in progress.
+	 * The current step of the rotation. `trust`: agents are adding the new CA to the ones that they trust. `renew`:
+	 * agents are getting certificates from the new CA. `none`: no rotation is in progress.
 	 */
 	readonly Step: "none" | "trust" | "renew";
 	/** Whether the rotation proceeds without waiting for unreachable agents. */
@@ -84,6 +88,7 @@ export interface ClusterAuthority {
 	/** The agents that have not yet completed this step. */
 	readonly Waiting: readonly {
 		readonly Node: string;
+		/** `trust`: the agent does not trust the new CA yet. `certificate`: it has no certificate from the new CA yet. */
 		readonly Needs: "trust" | "certificate";
 		readonly Reachable: boolean;
 		/** Whether it is a Consul client agent, whose reachability is not known. */
@@ -107,7 +112,8 @@ export interface MembershipClient {
 			/** Name of the datacenter to create. Only for the kind `datacenter`. */
 			readonly NewDatacenter?: string;
 			/**
-			 * Withholds the balancer token and the key that protects the routes' certificates. Only for the kind `client`.
+			 * If true, the agent does not receive the balancer token or the key that protects the routes' certificates, so it
+			 * cannot run a balancer. Only for the kind `client`.
 			 */
 			readonly NoBalancer?: boolean;
 		},
@@ -116,8 +122,11 @@ export interface MembershipClient {
 	joinTokens(options?: CallOptions): Promise<readonly JoinTokenInfo[]>;
 	revokeJoinToken(id: string, options?: CallOptions): Promise<void>;
 	agents(options?: CallOptions): Promise<readonly AdmittedAgent[]>;
+	/** Returns the cluster's CA and the progress of its rotation. */
 	authority(options?: CallOptions): Promise<ClusterAuthority>;
-	/** Starts rotating the CA. With `Now`, agents that are unreachable have to join again. */
+	/**
+	 * Starts rotating the CA. With `Now`, the rotation does not wait for unreachable agents, so they have to join again.
+	 */
 	rotateAuthority(request?: { readonly Now?: boolean }, options?: CallOptions): Promise<ClusterAuthority>;
 	/** Makes the servers reject the certificate and tokens of a node's agent. Safe to call more than once. */
 	removeAgent(node: string, options?: CallOptions): Promise<void>;
@@ -130,13 +139,13 @@ export interface MembershipClient {
 		options?: CallOptions,
 	): Promise<ConsulAgentAdmission>;
 	/**
-	 * Creates a gossip key, and returns a reference that `operator.installKey` and `useKey` accept in its place. Agents
-	 * fetch the key from a server, so removed agents do not get it.
+	 * Creates a gossip key, and returns a reference that `operator.installKey` and `useKey` accept instead of the key.
+	 * Agents fetch the key itself from a server, so agents that were removed from the cluster never see it.
 	 */
 	createGossipKey(options?: CallOptions): Promise<{ readonly Reference: string }>;
 	/**
-	 * Gives the balancers a new secret (32 bytes in base64). Unlike `disco cluster rotate routes`, it does not reseal
-	 * their data.
+	 * Replaces the key (32 bytes in base64) with which the balancers encrypt their stored data. Unlike
+	 * `disco cluster rotate routes`, it does not re-encrypt the existing data.
 	 */
 	replaceRoutesKey(key: string, options?: CallOptions): Promise<void>;
 	/**
@@ -157,11 +166,14 @@ export interface MembershipClient {
 		request: { readonly ManagementToken: string; readonly Authority?: string; readonly AuthorityKey?: string },
 		options?: CallOptions,
 	): Promise<void>;
-	/** Gives the agent an identity in its own cluster while that cluster is being secured. */
+	/**
+	 * Uses a join token to give the agent a certificate for the cluster that it is already in, while that cluster is
+	 * being converted to a secure one.
+	 */
 	join(token: string, options?: CallOptions): Promise<void>;
 	/**
-	 * Returns the server's management token. The caller must first create the file `cluster/login-SHA256(proof)` in the
-	 * server's data directory.
+	 * Returns the server's management token. To prove that it has access to the server's data directory, the caller must
+	 * first create the file `cluster/login-HASH` there, where `HASH` is the SHA-256 hash of `proof`.
 	 */
 	login(proof: string, options?: CallOptions): Promise<{ readonly SecretID: string }>;
 }

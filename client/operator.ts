@@ -10,9 +10,12 @@ import { parseJson, read, readResponse } from "./http/read.ts";
 import { type CallOptions, type QueryValue, type Requester, v1 } from "./http/request.ts";
 import { write, writeJson } from "./http/write.ts";
 
+/** With `stale`, any server can respond, even if the cluster has no leader. */
 type Stale = CallOptions & { readonly stale?: boolean };
 type Relayed = CallOptions & {
-	/** Number of members that relay each reply, 0 to 5. */
+	/**
+	 * Number of additional members through which each member sends its reply, in case the direct reply is lost (0 to 5).
+	 */
 	readonly relayFactor?: number;
 };
 
@@ -53,9 +56,16 @@ export interface OperatorClient {
 
 export function createOperatorClient(requester: Requester): OperatorClient {
 	const operator = (...segments: readonly string[]) => v1("operator", ...segments);
-	const get = async <T>(path: string, options: Stale = {}, query?: Readonly<Record<string, QueryValue>>) =>
-		(await read<T>(requester, path, options.stale === true ? { ...options, consistency: "stale" } : options, query))
-			.value;
+	const get = async <T>(path: string, options: Stale = {}, query?: Readonly<Record<string, QueryValue>>) => {
+		const result = await read<T>(
+			requester,
+			path,
+			options.stale === true ? { ...options, consistency: "stale" } : options,
+			query,
+		);
+		return result.value;
+	};
+
 	const changeKey = (method: "POST" | "PUT" | "DELETE") => (key: string, options?: Relayed) =>
 		write(requester, operator("keyring"), options, {
 			method,

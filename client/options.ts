@@ -7,7 +7,7 @@ export interface ReadRetries {
 	readonly attemptsMax?: number;
 	/** The delay starts at `firstMs` and doubles after each failure, up to `maxMs` (defaults: 250 ms and 60 s). */
 	readonly backoff?: { readonly firstMs?: number; readonly maxMs?: number };
-	/** For tests. */
+	/** Tests replace the clock and the random source that adds jitter to the delays. */
 	readonly clock?: Clock;
 	readonly random?: Pick<Random, "next">;
 }
@@ -37,12 +37,12 @@ export interface AnnouncedTool {
 	/** Returns the current state. It is sent to the agent, so it must not contain secrets. */
 	readonly state: () => Pick<Announcement, "Ready" | "Summary" | "Files" | "Problems" | "Changes" | "Routes">;
 	/**
-	 * Lets a tool report when it is idle. The state of an idle tool is read only after its next event, and when the
-	 * announcement is renewed.
+	 * Lets a tool report when it is idle, so that the client does not have to poll `state`. The state of an idle tool is
+	 * read only after its next event, and when the announcement is renewed.
 	 */
 	readonly activity?: {
 		readonly isIdle: boolean;
-		/** Calls `wake` once, unless the returned function is called first. */
+		/** Calls `wake` once, at the tool's next event. Returns a function that cancels the subscription. */
 		onNextEvent(wake: () => void): () => void;
 	};
 }
@@ -60,7 +60,7 @@ export interface ClientOptions {
 	readonly tokenFile?: string;
 	/**
 	 * Called with the request path when a response is empty only because the token may not read any of its entries. If
-	 * `lacksToken` is set, this is likely but not certain: the request had no token, and the agent denies by default.
+	 * `lacksToken` is true, the cause is only a guess: the request had no token, and the agent's default policy is deny.
 	 */
 	readonly onAllHidden?: (path: string, why: { readonly lacksToken: boolean }) => void;
 	/** A long-running program that announces its state to disco's agents. They show it in the web UI. */

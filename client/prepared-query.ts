@@ -3,7 +3,7 @@ import { type ReadOptions, type ReadResult, read } from "./http/read.ts";
 import { type CallOptions, type Requester, v1 } from "./http/request.ts";
 import { write, writeJson } from "./http/write.ts";
 
-/** `/v1/query`. */
+/** `/v1/query`: prepared queries, which are stored service lookups that can be run by name or ID. */
 export interface PreparedQueryClient {
 	/** Creates a query and returns its ID. */
 	create(query: PreparedQuery, options?: CallOptions): Promise<string>;
@@ -11,7 +11,7 @@ export interface PreparedQueryClient {
 	delete(id: string, options?: CallOptions): Promise<void>;
 	list(options?: ReadOptions): Promise<ReadResult<readonly PreparedQuery[]>>;
 	get(id: string, options?: ReadOptions): Promise<ReadResult<PreparedQuery | undefined>>;
-	/** Returns the query that a template produces for a name. */
+	/** Returns the query that a name resolves to, with any query template filled in. */
 	explain(name: string, options?: ReadOptions): Promise<ReadResult<PreparedQueryExplanation>>;
 	execute(
 		idOrName: string,

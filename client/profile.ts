@@ -14,21 +14,26 @@ export interface Profile {
 	readonly token: string;
 	/** Certificates (PEM) of the CAs that sign the agents' certificates. */
 	readonly authorities?: readonly string[];
-	/** The `disco login` that wrote the profile, and may replace it: `server:NODE` or `docker:NAME`. */
+	/**
+	 * Identifies the target of the `disco login` that wrote the profile: `server:NODE` or `docker:NAME`. Another login to
+	 * the same target may replace the profile.
+	 */
 	readonly login?: string;
 }
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Maximum size of a profile. A larger file cannot be a profile. */
+/** Maximum size of a profile. The limit keeps an unrelated large file from being read into memory. */
 const fileBytesMax = 1024 * 1024;
 
 export function profilePath(env: Environment): string {
-	return join(env["XDG_CONFIG_HOME"] || join(env["HOME"] || homedir(), ".config"), "disco", "profile.json");
+	const configDir = env["XDG_CONFIG_HOME"] || join(env["HOME"] || homedir(), ".config");
+	return join(configDir, "disco", "profile.json");
 }
 
 /**
- * Reads the user's profile, or returns undefined if there is none. Fails with `PROFILE_INVALID` if the file is corrupt.
+ * Reads the user's profile. Returns undefined if the file is missing or the user may not read it. Fails with
+ * `PROFILE_INVALID` if the file is corrupt.
  */
 export function readProfile(env: Environment): Profile | undefined {
 	const path = profilePath(env);
@@ -47,7 +52,7 @@ export function readProfile(env: Environment): Profile | undefined {
 	}
 }
 
-/** Returns undefined for invalid JSON, because the parser's message would quote the text, which contains the token. */
+/** Returns undefined for invalid JSON. The parser's error is discarded, because it would quote the file's token. */
 function tryParseProfile(text: string): Partial<Profile> | undefined {
 	try {
 		return JSON.parse(text) as Partial<Profile>;
@@ -58,8 +63,8 @@ function tryParseProfile(text: string): Partial<Profile> | undefined {
 
 /**
  * Adds the profile's address and token, unless the options already have a token or a different address. This ensures
- * that the token is sent only to the agent that it belongs to. The certificates of the cluster's agents are trusted
- * either way. Errors: `PROFILE_INVALID`, `ADDRESS_INVALID`.
+ * that the token is sent only to the agent that it belongs to. In either case, the profile's CAs are trusted as in
+ * `trustProfile`. Errors: `PROFILE_INVALID`, `ADDRESS_INVALID`.
  */
 export function withProfile(options: ClientOptions, env: Environment): ClientOptions {
 	if (options.token !== undefined || options.tokenFile !== undefined) return trustProfile(options, env);
@@ -69,7 +74,10 @@ export function withProfile(options: ClientOptions, env: Environment): ClientOpt
 	return trustProfile({ ...options, address: profile.address, token: profile.token }, env);
 }
 
-/** Returns whether the options point to the given address, however it is spelled, or have no address at all. */
+/**
+ * Returns whether the options have no address, or one that is equivalent to `agentAddress`. `localhost` and `127.0.0.1`
+ * count as the same host.
+ */
 function targetsAgent({ address, tlsEnabled = false }: ClientOptions, agentAddress: string): boolean {
 	const normalize = (text: string) =>
 		parseAgentAddress(text, { tls: tlsEnabled }).text.replace(/^(https?:\/\/)localhost:/i, "$1127.0.0.1:");

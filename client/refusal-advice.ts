@@ -1,7 +1,10 @@
 /** The accessor ID of the anonymous token, which applies to requests without a token. */
 const anonymousAccessorId = "00000000-0000-0000-0000-000000000002";
 
-/** Returns advice to append to an ACL denial message, or an empty string if there is none. */
+/**
+ * Returns advice to append to an ACL denial message, or an empty string if no advice applies.
+ * cli/output/error-advice.ts matches parts of these texts.
+ */
 export function refusalAdvice(refusal: string): string {
 	if (refusal.includes("ACL not found"))
 		return "; the token was deleted, has expired or never existed: use another one";

@@ -10,6 +10,7 @@ export interface Session {
 	readonly Name: string;
 	readonly Node: string;
 	readonly LockDelay: number;
+	/** Whether the keys that the session has locked are released or deleted when it ends. */
 	readonly Behavior: "release" | "delete";
 	/** A Go duration string, or empty if the session has no TTL. */
 	readonly TTL: string;
@@ -30,7 +31,7 @@ export interface SessionRequest {
 	readonly Checks?: readonly string[];
 }
 
-/** `/v1/session`. */
+/** `/v1/session`: sessions, which hold locks on keys until they expire or their health checks fail. */
 export interface SessionClient {
 	/** Creates a session and returns its ID. */
 	create(request?: SessionRequest, options?: CallOptions): Promise<string>;

@@ -3,6 +3,7 @@ import { openStream } from "./http/stream.ts";
 import type { StreamedAnswer } from "./http/transport.ts";
 import { write } from "./http/write.ts";
 
+/** A snapshot format for migrating to Consul. `SnapshotClient.save` explains the two values. */
 type SnapshotFormat = "consul" | "consul-before-join";
 
 /** `/v1/snapshot`: the whole state as one compressed file. */
@@ -11,9 +12,9 @@ export interface SnapshotClient {
 	 * Streams a snapshot. Read it to the end or call `cancel()`. With `stale`, any server can create it.
 	 *
 	 * The format `consul` produces a snapshot that Consul can restore; the `X-Disco-Left-Out` header then lists what was
-	 * omitted because Consul does not support it. The format `consul-before-join` is for Consul servers that the other
-	 * agents have not joined yet. It also omits the health of those agents, because Consul would otherwise remove their
-	 * nodes.
+	 * omitted because Consul does not support it. Use the format `consul-before-join` if the snapshot is restored before
+	 * the other agents have joined the Consul servers. It also omits the health of those agents, because Consul would
+	 * otherwise remove their nodes.
 	 */
 	save(
 		options?: CallOptions & { readonly stale?: boolean; readonly format?: SnapshotFormat | undefined },

@@ -3,8 +3,9 @@ import { DiscoError } from "../lib/errors.ts";
 import { read } from "./http/read.ts";
 import { type CallOptions, type Requester, v1 } from "./http/request.ts";
 
+/** Options for `StatusClient.verdict`, which returns the cluster's status report. */
 export interface VerdictOptions extends CallOptions {
-	/** Maximum number of problems for each code (default and maximum: 1,000). */
+	/** Maximum number of problems to return for each problem code (default and maximum: 1,000). */
 	readonly limit?: number;
 	/** Whether to return the routes, too. */
 	readonly routes?: boolean;
@@ -19,8 +20,8 @@ export interface StatusClient {
 	/** Lists `address:port` of every server. */
 	peers(options?: CallOptions): Promise<readonly string[]>;
 	/**
-	 * Lists the problems that the token may see. Works even without a leader. Consul, and disco agents up to 0.3.0,
-	 * return 404.
+	 * Returns the cluster's status report, with the problems that the token may see. Works even without a leader. Consul,
+	 * and disco agents up to 0.3.0, return 404.
 	 */
 	verdict(options?: VerdictOptions): Promise<Verdict>;
 }
@@ -30,6 +31,7 @@ export function createStatusClient(requester: Requester): StatusClient {
 		leader: async (options) => (await read<string>(requester, v1("status", "leader"), options)).value,
 		peers: async (options) => (await read<readonly string[]>(requester, v1("status", "peers"), options)).value,
 		async verdict({ limit, routes, compareClock, ...options } = {}) {
+			// The agent compares this timestamp with its own clock to detect skew.
 			const query = { limit, routes, clock: compareClock === true ? Date.now() : undefined };
 			const { value } = await read<Verdict | null>(requester, v1("disco", "verdict"), options, query);
 			if (value === null || !Array.isArray(value.Problems))

@@ -12,7 +12,7 @@ export interface TimelineOptions extends ReadOptions {
 	readonly key?: string;
 	readonly session?: string;
 	readonly kinds?: readonly TimelineKind[];
-	/** Search words. Each must appear in the names, the output, the author or the note. */
+	/** Search words. Each must appear in a change's names, check output, author or note. */
 	readonly search?: string;
 	/** Maximum number of entries: 200 by default, at most 1,000. */
 	readonly limit?: number;

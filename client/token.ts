@@ -3,7 +3,7 @@ import { DiscoError, errorCode, errorMessage } from "../lib/errors.ts";
 import { readTextFileSync } from "../lib/node/read-text.ts";
 import { printedSecret } from "../lib/options/printed-secret.ts";
 
-/** Maximum size of a token file. A larger file cannot be a token file. */
+/** Maximum size of a token file. The limit keeps an unrelated large file from being read into memory. */
 const fileBytesMax = 64 * 1024;
 
 const reasonsByErrorCode: Readonly<Record<string, string>> = {
@@ -13,8 +13,8 @@ const reasonsByErrorCode: Readonly<Record<string, string>> = {
 };
 
 /**
- * Reads the token from a file and trims it. The file may also contain the output of `disco acl token create`. `what` is
- * the option or variable that specified the file, for error messages. Errors: `TOKEN_FILE_UNREADABLE`, and
+ * Reads the token from a file and trims it. The file may also contain the output of `disco acl token create`. `origin`
+ * is the option or variable that specified the file, for error messages. Errors: `TOKEN_FILE_UNREADABLE`, and
  * `TOKEN_INVALID` if the file contains more than a token.
  */
 export function readTokenFile(path: string, what = "token file"): string {
@@ -22,6 +22,7 @@ export function readTokenFile(path: string, what = "token file"): string {
 	try {
 		text = readTextFileSync(path, { maxBytes: fileBytesMax });
 	} catch (error) {
+		// Node's messages end in ", open 'PATH'". Cut that off, because our message already includes the path.
 		const reason = reasonsByErrorCode[errorCode(error) ?? ""] ?? errorMessage(error).split(", open")[0];
 		throw new DiscoError(
 			"TOKEN_FILE_UNREADABLE",

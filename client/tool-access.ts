@@ -10,9 +10,10 @@ const loopback = /^(?:127\.\d+\.\d+\.\d+|::1|localhost)$/i;
  * Adds the token from the user's profile (see `withProfile`) to options that have no token. disco-template, disco-env
  * and disco-registrator all do this.
  *
- * If `DISCO_LOCAL_TOKEN_FILE` is set, it is used instead of the profile. It is a list of files, delimited like `PATH`.
- * The token comes from the first file that exists, and is sent only to an agent on this machine. Errors:
- * `PROFILE_INVALID`, `ADDRESS_INVALID`.
+ * If `DISCO_LOCAL_TOKEN_FILE` is set, the token comes from there instead. The variable is a list of files, delimited
+ * like `PATH`. The first file that exists is used, and only for an agent on this machine.
+ *
+ * Errors: `PROFILE_INVALID`, `ADDRESS_INVALID`.
  */
 export function withToolAccess(
 	options: ClientOptions,
@@ -26,5 +27,6 @@ export function withToolAccess(
 	const isLocal = socketPath !== undefined || loopback.test(host);
 	const hasToken = options.token !== undefined || options.tokenFile !== undefined;
 
-	return trustProfile(tokenFile === undefined || hasToken || !isLocal ? options : { ...options, tokenFile }, env);
+	const usesTokenFile = tokenFile !== undefined && !hasToken && isLocal;
+	return trustProfile(usesTokenFile ? { ...options, tokenFile } : options, env);
 }

@@ -6,7 +6,7 @@ import { callOptions, parseJson, type ReadOptions, type ReadResult, toReadResult
 import { type CallOptions, type Requester, type RequestOptions, v1 } from "./http/request.ts";
 import { cleanKey } from "./kv-path.ts";
 
-/** An operation on a key. `value` is the plain value, not base64. */
+/** An operation on a key. The verbs are those of Consul's transaction API. `value` is the plain value, not base64. */
 export interface TxnKvOperation {
 	readonly verb:
 		| "set"
@@ -24,7 +24,9 @@ export interface TxnKvOperation {
 	readonly key: string;
 	readonly value?: string | Uint8Array;
 	readonly flags?: number | bigint;
+	/** The `ModifyIndex` that the key must have, for `cas`, `check-index` and `delete-cas`. */
 	readonly index?: number;
+	/** The session ID for `lock`, `unlock` and `check-session`. */
 	readonly session?: string;
 }
 
@@ -60,7 +62,8 @@ export type TxnOperation =
 	| { readonly check: TxnCheckOperation };
 
 /**
- * The record that results from an operation, in one of these fields. Deletes and successful checks return no record.
+ * The record that results from an operation, in one of these fields. Deletes and successful `check-...` verbs return no
+ * record.
  */
 export interface TxnRecord {
 	readonly KV?: KvPair;
@@ -69,14 +72,17 @@ export interface TxnRecord {
 	readonly Check?: HealthCheck;
 }
 
-/** The transaction changed nothing because of these errors. */
+/** The result of a transaction that was rolled back because of these errors. */
 export interface TxnRefusal {
 	readonly committed: false;
 	/** `OpIndex` is the zero-based index of the operation. */
 	readonly errors: readonly { readonly OpIndex: number; readonly What: string }[];
 }
 
+/** The result of a transaction that has only operations on keys. */
 export type TxnResult = { readonly committed: true; readonly pairs: readonly KvPair[] } | TxnRefusal;
+
+/** The result of a transaction that may also have operations on nodes, services and checks. */
 export type TxnMixedResult = { readonly committed: true; readonly records: readonly TxnRecord[] } | TxnRefusal;
 
 /** `/v1/txn`: up to 64 operations that succeed or fail together. */
@@ -103,6 +109,7 @@ export function createTxnClient(requester: Requester): TxnClient {
 			headers: { "content-type": "application/json" },
 			...options,
 		});
+		// Status 409 means that the transaction was rolled back, which is a result rather than an error.
 		if (response.status !== 200 && response.status !== 409) throw statusError(requester.address, "PUT", path, response);
 		return response;
 	}
@@ -166,6 +173,7 @@ function serializeKvOperation(operation: TxnKvOperation): string {
 		Session: operation.session,
 	};
 
+	// The closing brace of `json` is cut off below, so that `flags` can be appended.
 	const json = JSON.stringify(fields);
 	const flags = operation.flags === undefined ? "" : `,"Flags":${operation.flags}`;
 	return `{"KV":${json.slice(0, -1)}${flags}}}`;

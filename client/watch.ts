@@ -41,8 +41,8 @@ export interface WatchOptions {
 
 const waitMsDefault = 60_000;
 /**
- * Maximum wait after a response that was filtered by ACLs. It is short because granting a permission does not wake a
- * blocking query.
+ * Maximum wait of the query that follows a response that was filtered by ACLs. Granting a permission does not wake a
+ * blocking query, so a short wait is the only way to notice the newly visible entries soon.
  */
 const filteredWaitMs = 5_000;
 const backoffFirstMsDefault = 250;
@@ -66,8 +66,8 @@ const pollPauseMs = 2_000;
  *
  * The loop follows the rules in the API documentation: if the index goes backwards, it starts again from 0. The first
  * read after an outage does not block, because an agent that has lost its data would hold a query with the old index
- * until the wait expires. The loop pauses after failures, and when the agent keeps responding without blocking. An idle
- * query that a proxy cuts off does not count as a failure.
+ * until the wait expires. The loop pauses after failures, and when the agent keeps responding without blocking. If a
+ * proxy closes a query because it was idle, that does not count as a failure.
  */
 export async function* watch<T>(
 	read: (query: WatchQuery) => Promise<ReadResult<T>>,
@@ -77,15 +77,18 @@ export async function* watch<T>(
 	const waitMs = options.waitMs ?? waitMsDefault;
 
 	let index = 0;
+	// The index of the last yielded response, or -1 if the next response must be yielded in any case.
 	let yieldedIndex = -1;
 	let failures = 0;
 	let quickResponses = 0;
 	let isFiltered = false;
 	/**
 	 * Set if the agent was unreachable. It may have lost its data, and its index would then take a long time to catch up
-	 * with ours.
+	 * with ours, so the next read must not block.
 	 */
 	let wasUnreachable = false;
+	// Set if a proxy may have closed the last query because it was idle. A read that does not block then shows whether
+	// the agent has really failed.
 	let wasCutOff = false;
 
 	while (!signal.aborted) {
@@ -110,8 +113,8 @@ export async function* watch<T>(
 
 			failures++;
 			const retryInMs = retryDelayMs(failures, options);
-			const decision =
-				options.onError?.({ error, attempt: failures, retryInMs }) ?? (error.retryable ? "retry" : "stop");
+			const defaultDecision = error.retryable ? "retry" : "stop";
+			const decision = options.onError?.({ error, attempt: failures, retryInMs }) ?? defaultDecision;
 			if (decision === "stop") throw error;
 			await pause(retryInMs, options.clock, signal);
 			continue;
@@ -121,7 +124,8 @@ export async function* watch<T>(
 		quickResponses = isQuick ? quickResponses + 1 : 0;
 
 		const wentBackwards = response.index < index;
-		// If the agent has lost its data, the same index can refer to a different state.
+		// After an outage, yield the response even if its index is unchanged: if the agent has lost its data, the same
+		// index can refer to a different state.
 		if (wasUnreachable) yieldedIndex = -1;
 		wasUnreachable = false;
 

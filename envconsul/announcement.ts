@@ -6,7 +6,8 @@ import type { Source } from "./source.ts";
 
 /**
  * Returns the state that the web UI shows. It includes the names of keys and services, but never their values or the
- * command's arguments.
+ * command's arguments. `loaded` has the IDs of the sources that have responded, `lastChange` describes the latest
+ * response, and `problem` is the reason why the variables could not be applied, if any.
  */
 export function announcedState(
 	{ sources, command, file }: Pick<Config, "sources" | "command" | "file">,
@@ -18,6 +19,7 @@ export function announcedState(
 	const isReady = missing.length === 0;
 	const program = programName(command?.words ?? []);
 	const destination = file === undefined || file.path === "-" ? "" : file.path;
+	const loadState = isReady ? "rendered" : "waiting";
 
 	return {
 		Ready: isReady && problem === undefined,
@@ -26,7 +28,7 @@ export function announcedState(
 			{
 				Name: program === "" ? "environment" : `environment of ${program}`,
 				Destination: destination,
-				State: problem !== undefined ? "failed" : isReady ? "rendered" : "waiting",
+				State: problem === undefined ? loadState : "failed",
 				WaitsFor: missing.map(describeSource),
 				Uses: sources.flatMap((source) => toUse(source) ?? []),
 				ChangedAt: latest === undefined ? "" : new Date(latest.atMs).toISOString(),
@@ -43,6 +45,7 @@ export function announcedState(
  * path, because that may be a variable assignment with a secret (`TOKEN=... ./run`).
  */
 function programName([first = "", ...others]: readonly string[]): string {
+	// A single word may be a whole shell command line, so take only its first part.
 	const path = others.length > 0 ? first : (first.trim().split(/\s/, 1)[0] ?? "");
 	return /^[\w./+-]+$/.test(path) ? basename(path) : "";
 }
@@ -61,7 +64,10 @@ export function describeSource(source: Source): string {
 	}
 }
 
-/** Returns what a source reads, if it is in the agent's own datacenter. */
+/**
+ * Describes what a source reads, for the web UI's "Used by" lists. Returns undefined for Vault secrets and for sources
+ * that specify a datacenter, because those lists cover only the agent's own datacenter.
+ */
 function toUse(source: Source): Use | undefined {
 	if (source.kind === "secret" || source.datacenter !== undefined) return undefined;
 	switch (source.kind) {

@@ -4,7 +4,7 @@ import type { WantedVariables } from "./wanted.ts";
 
 function wanted(values: Readonly<Record<string, string>>): WantedVariables {
 	const child = new Map(Object.entries(values));
-	return { child, forFile: child, sources: child, version: "" };
+	return { child, forFile: child, forCache: child, version: "" };
 }
 
 test("variables are applied when they are known and have changed", () => {

@@ -2,14 +2,14 @@ import { changedNames, sameVariables } from "./environment.ts";
 import type { WantedVariables } from "./wanted.ts";
 
 /**
- * Tracks the variables that the running command has (or the file, if there is no command), and decides whether new ones
- * must be applied.
+ * Tracks the variables that were last applied to the running command (or to the file, if there is no command), and
+ * decides whether new ones must be applied.
  */
 export class AppliedVariables {
 	#applied: WantedVariables | undefined;
 	/**
-	 * Variables that were rejected because applying them failed, here or in another instance. The next change is
-	 * attempted as usual.
+	 * Variables that failed to apply, here or in another disco-env process that shares the restart lock. They are not
+	 * tried again, but any other set of variables is.
 	 */
 	#rejected: WantedVariables | undefined;
 	#isForced = false;
@@ -21,7 +21,7 @@ export class AppliedVariables {
 		return this.#applied;
 	}
 
-	/** See `force`. */
+	/** Whether the next variables are applied even if they are unchanged, as is required after a configuration reload. */
 	get isForced(): boolean {
 		return this.#isForced;
 	}
@@ -46,13 +46,17 @@ export class AppliedVariables {
 		return this.#applied === undefined ? "the file is not up to date" : changedNames(this.#applied.child, next.child);
 	}
 
+	/** Records that these variables have been applied. */
 	apply(next: WantedVariables): void {
 		this.#applied = next;
 		this.#isUncertain = false;
 		this.#rejected = undefined;
 	}
 
-	/** Records that a command failed. After that, even a change back to the last applied variables must be applied. */
+	/**
+	 * Records that the `-on-change` command failed. It may have partly applied its variables, so even a change back to
+	 * the last applied variables must be applied.
+	 */
 	invalidate(): void {
 		this.#isUncertain = true;
 		this.#rejected = undefined;

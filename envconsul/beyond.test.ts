@@ -35,15 +35,18 @@ test("options that envconsul does not have", () => {
 });
 
 test.each<[string[], RegExp]>([
-	[["-prefix", "a", "-format", "yaml", "c"], /format "yaml" is not one of dotenv, shell, json, docker, systemd/],
-	[["-prefix", "a", "-on-change", "reload", "c"], /on-change "reload" is not restart, signal=NAME/],
+	[
+		["-prefix", "a", "-format", "yaml", "c"],
+		/invalid format "yaml"; expected one of dotenv, shell, json, docker, systemd/,
+	],
+	[["-prefix", "a", "-on-change", "reload", "c"], /invalid on-change action "reload"; expected restart, signal=NAME/],
 	[["-prefix", "a", "-on-change", "signal=X", "c"], /on-change: "X" is not a signal/],
 	[["-prefix", "a", "-file", "f", "-on-change", "signal=HUP"], /needs a command/],
-	[["-map", "X", "c"], /map "X" is not NAME=KEY/],
-	[["-prefix", "a", "-default", "=1", "c"], /default "=1" is not NAME=VALUE/],
+	[["-map", "X", "c"], /invalid map "X"; expected NAME=KEY/],
+	[["-prefix", "a", "-default", "=1", "c"], /invalid default "=1"; expected NAME=VALUE/],
 	[["-prefix", "a", "-restart-limit", "2", "c"], /specify the lock's KV path/],
 	[["-prefix", "a", "-restart-lock", "l", "-restart-limit", "0", "c"], /restart-limit must be at least 1 \(got 0\)/],
-	[["-prefix", "a", "-restart-lock", "l", "-ready", "8080", "c"], /ready "8080" is not an address/],
+	[["-prefix", "a", "-restart-lock", "l", "-ready", "8080", "c"], /invalid ready address "8080"; expected an address/],
 	[["-service", "a~b", "c"], /~b works only with -service-query/],
 	[["-prefix", "a"], /no command to run/],
 ])("%j is refused", (args, message) => {

@@ -10,13 +10,13 @@ interface CacheFile {
 	readonly version: 1;
 	/** IDs of the sources. A cache that was written for other sources is rejected. */
 	readonly sources: readonly string[];
-	/** Pairs of name and text, or of name and base64 if the value is not valid UTF-8. */
+	/** Each variable as `[name, value]`, or as `[name, { base64 }]` if the value is not valid UTF-8. */
 	readonly variables: readonly (readonly [string, string] | readonly [string, { readonly base64: string }])[];
 }
 
 /**
- * Saves the sources' variables, so that the program can start without the agent. Only the owner can read the file. File
- * system errors are passed through.
+ * Saves the sources' variables, so that the command can start while the agent is unavailable. Only the file's owner can
+ * read it. File system errors are passed through.
  */
 export async function writeCache(path: string, sources: readonly string[], variables: Variables): Promise<void> {
 	const file: CacheFile = {
@@ -49,7 +49,8 @@ export function readCache(path: string, sources: readonly string[]): Variables |
 		});
 	}
 
-	if ([...file.sources].sort().join("\n") !== [...sources].sort().join("\n")) {
+	const hasSameSources = [...file.sources].sort().join("\n") === [...sources].sort().join("\n");
+	if (!hasSameSources) {
 		throw new DiscoError(
 			"CACHE_INVALID",
 			`cache ${path} was written for other sources; use a separate file for each set of sources`,

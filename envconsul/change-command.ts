@@ -14,6 +14,7 @@ import { checkVariables } from "./start-check.ts";
 import type { WantedVariables } from "./wanted.ts";
 
 interface Dependencies {
+	/** disco-env's own PATH, which is used to look up the command. */
 	readonly path: string | undefined;
 	readonly clock: Clock;
 	readonly logger: Logger;
@@ -21,16 +22,25 @@ interface Dependencies {
 }
 
 interface Change {
+	/** The command line from `-on-change exec=COMMAND`. */
 	readonly line: string;
+	/** The variables to apply. */
 	readonly next: WantedVariables;
 	readonly config: Config;
 	/** Returns whether a newer change has replaced this one. */
 	readonly isSuperseded: () => boolean;
 }
 
+/**
+ * The outcome of a change.
+ *
+ * - `applied`: the command succeeded.
+ * - `failed`: the command did not succeed, and no attempts are left.
+ * - `abandoned`: the retries stopped early, because a newer change arrived or disco-env is exiting.
+ */
 type Outcome = "applied" | "failed" | "abandoned";
 
-/** The outcome of one run, with the reason if it did not succeed. */
+/** The outcome of running the command once, with the reason if it did not succeed. */
 interface Run {
 	readonly outcome: CommandOutcome;
 	readonly reason: string;
@@ -61,15 +71,17 @@ export class ChangeCommand {
 	}
 
 	/**
-	 * Writes the file and runs the command, restoring the previous file after each failure. Errors: those of
-	 * `Outputs.write` and `checkVariables`.
+	 * Writes the variables file and runs the command, with retries. After each failure, the previous file is restored.
+	 * Errors: those of `Outputs.write` and `checkVariables`.
 	 */
 	apply(change: Change): Promise<Outcome> {
 		this.#applying = this.#apply(change);
 		return this.#applying;
 	}
 
-	/** Reports new data, so that a newer change does not wait for the next retry of an older one. */
+	/**
+	 * Called when a source has new data. If that data supersedes the current change, it ends the wait for the next retry.
+	 */
 	dataArrived(): void {
 		this.#wakeIfObsolete?.();
 	}
@@ -92,6 +104,7 @@ export class ChangeCommand {
 		// Fail early if these variables cannot be passed to the command, because no retry would help.
 		checkVariables(next.child);
 
+		// The attempts are counted in a marker file, so that restarting disco-env does not reset their limit.
 		const mark = await outputs.attemptsFor(JSON.stringify([line, config.changeLimits.timeoutMs]), next, config);
 		const attempts = new CommandAttempts({ clock, retries: config.retriesCommands, record: mark?.record });
 		if (attempts.isExhausted) {
@@ -111,7 +124,8 @@ export class ChangeCommand {
 				return "applied";
 			}
 
-			// After an unknown outcome, a service manager may still be starting the application with the new file.
+			// Roll back only after a definite failure. After an unknown outcome, such as a timeout, a service manager may
+			// still be starting the application with the new file.
 			if (outcome === "failed") await trial.rollBack();
 			const pauseMs = await attempts.end(outcome);
 			if (this.#isClosing) break;
@@ -129,6 +143,7 @@ export class ChangeCommand {
 		return "abandoned";
 	}
 
+	/** Waits for `pauseMs`, but returns early if the change becomes obsolete. */
 	async #pauseUnless(isObsolete: () => boolean, pauseMs: number): Promise<void> {
 		const waiting = new AbortController();
 		this.#wakeIfObsolete = () => {
@@ -140,7 +155,7 @@ export class ChangeCommand {
 		this.#wakeIfObsolete = undefined;
 	}
 
-	/** Runs the command once. Daemons that it has started keep running. */
+	/** Runs the command once. Daemons that it starts are left running after it exits. */
 	async #run(line: string, variables: Variables, { timeoutMs, killTimeoutMs }: Config["changeLimits"]): Promise<Run> {
 		const { path, clock } = this.#dependencies;
 		const command = { words: [line], killSignal: "SIGTERM", killTimeoutMs, splayMs: 0 } as const;

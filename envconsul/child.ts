@@ -13,7 +13,10 @@ import { checkSize, checkVariables } from "./start-check.ts";
 /** The running command. */
 export interface Child {
 	readonly program: SupervisedProgram;
-	/** The first word of the command, if it referred to a file when the command was started. */
+	/**
+	 * The first word of the command, if it named an executable file when the command was started. If that file later
+	 * disappears, `checkStart` knows that the word is not a shell builtin.
+	 */
 	readonly fileName: string | undefined;
 	/** Resolves when the program has exited, along with any processes that must stop with it. */
 	readonly ended: Promise<ChildEnd>;
@@ -24,6 +27,7 @@ interface StartOptions {
 	readonly variables: Variables;
 	/** disco-env's own PATH, which is used to look up the command. */
 	readonly path: string | undefined;
+	/** Which of the command's descendants are stopped together with it. */
 	readonly scope: StopScope;
 	readonly clock: Clock;
 }
@@ -43,8 +47,8 @@ export async function startProgram(options: StartOptions): Promise<SupervisedPro
 }
 
 /**
- * Checks that the command can be started, as far as that can be known before the running child is stopped. Errors:
- * those of `prepareExecution`.
+ * Checks that the command can be started, without starting it, so that the running child is not stopped for a
+ * replacement that would clearly fail. Errors: `COMMAND_NOT_STARTED`, and those of `prepareExecution`.
  */
 export function checkStart(
 	command: Pick<Command, "words">,
@@ -56,7 +60,8 @@ export function checkStart(
 
 	const invocation = commandInvocation(command);
 	const wasFile = running?.fileName === invocation.program;
-	const obstacle = commandObstacle(invocation, invocation.shell ? shellSearchPath(variables) : path, wasFile);
+	const searchPath = invocation.shell ? shellSearchPath(variables) : path;
+	const obstacle = commandObstacle(invocation, searchPath, wasFile);
 	if (obstacle !== undefined) throw new DiscoError("COMMAND_NOT_STARTED", `command ${invocation.program}: ${obstacle}`);
 }
 

@@ -89,7 +89,7 @@ test.each<[string[], string, string]>([
 	[
 		["-log-level", "loud", "-prefix", "x", "env"],
 		"CONFIG_LOG_LEVEL",
-		'log level "loud" is not one of trace, debug, info, warn, error',
+		'invalid log level "loud"; expected one of trace, debug, info, warn, error',
 	],
 ])("%j cannot run", (args, code, message) => {
 	expect(() => config(...args)).toThrow(expect.objectContaining({ code, message }));

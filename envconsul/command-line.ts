@@ -9,11 +9,12 @@ import { vaultFlags, vaultFlagsToLayer } from "../lib/secrets/flags.ts";
 import { type Layer, parseWait } from "./config-schema.ts";
 import { parseSignal } from "./signal-name.ts";
 
+/** The command-line options of disco-env. Hidden ones are accepted for compatibility with envconsul. */
 export const specs = {
 	prefix: {
 		kind: "list",
 		placeholder: "path",
-		usage: "Read every key under a KV path: PATH or PATH@DATACENTER. May be repeated; later ones win",
+		usage: "Read every key under a KV path: PATH or PATH@DATACENTER. Can be repeated; later paths take precedence",
 	},
 	"optional-prefix": {
 		kind: "list",
@@ -23,7 +24,7 @@ export const specs = {
 	secret: {
 		kind: "list",
 		placeholder: "path",
-		usage: "Read a secret from Vault. May be repeated; later ones win, and secrets win over keys",
+		usage: "Read a secret from Vault. Can be repeated; later secrets take precedence, and secrets override keys",
 	},
 	map: {
 		kind: "list",
@@ -84,12 +85,12 @@ export const specs = {
 	separator: {
 		kind: "string",
 		placeholder: "text",
-		usage: "Replace slashes in names with this string, such as __ (default: keep slashes)",
+		usage: "Replace slashes in variable names with this string, such as __ (default: keep slashes)",
 	},
-	"keep-existing": { kind: "bool", usage: "Keep the values of variables that are already set" },
+	"keep-existing": { kind: "bool", usage: "Do not override variables that are already set in the environment" },
 	"no-prefix": {
 		kind: "bool",
-		usage: "Leave the path out of the names (default: true for -prefix, false for -secret)",
+		usage: "Leave the path out of the variable names (default: true for -prefix, false for -secret)",
 	},
 	"service-query": {
 		kind: "list",
@@ -99,27 +100,39 @@ export const specs = {
 	"service-format-id": {
 		kind: "string",
 		placeholder: "format",
-		usage: "Name of the variable for the ID, in the preceding -service-query; may use {{service}} and {{key}}",
+		usage: "Variable name for the service ID of the preceding -service-query; can use {{service}} and {{key}}",
 	},
 	"service-format-name": {
 		kind: "string",
 		placeholder: "format",
-		usage: "Name of the variable for the service name",
+		usage: "Variable name for the service name of the preceding -service-query",
 	},
-	"service-format-address": { kind: "string", placeholder: "format", usage: "Name of the variable for the address" },
-	"service-format-tag": { kind: "string", placeholder: "format", usage: "Name of the variable for the tags" },
-	"service-format-port": { kind: "string", placeholder: "format", usage: "Name of the variable for the port" },
-	sanitize: { kind: "bool", usage: "In names, replace every character other than a letter or digit with _" },
-	upcase: { kind: "bool", usage: "Convert names to upper case" },
+	"service-format-address": {
+		kind: "string",
+		placeholder: "format",
+		usage: "Variable name for the address of the preceding -service-query",
+	},
+	"service-format-tag": {
+		kind: "string",
+		placeholder: "format",
+		usage: "Variable name for the tags of the preceding -service-query",
+	},
+	"service-format-port": {
+		kind: "string",
+		placeholder: "format",
+		usage: "Variable name for the port of the preceding -service-query",
+	},
+	sanitize: { kind: "bool", usage: "In variable names, replace every character other than a letter or digit with _" },
+	upcase: { kind: "bool", usage: "Convert variable names to upper case" },
 	pristine: {
 		kind: "bool",
-		usage: "Pass only the variables that were read to the command, not disco-env's own environment",
+		usage: "Give the command only the variables from the sources, without disco-env's own environment",
 	},
 	once: { kind: "bool", usage: "Read once and run the command without restarts" },
 	config: {
 		kind: "list",
 		placeholder: "path",
-		usage: "Configuration file or directory (HCL or JSON). May be repeated; later ones win",
+		usage: "Configuration file or directory (HCL or JSON). Can be repeated; later files take precedence",
 	},
 	exec: {
 		kind: "string",
@@ -175,7 +188,8 @@ export const specs = {
 	"consul-retry": { kind: "bool", usage: "Retry failed requests to the agent (default: true)" },
 	"consul-retry-attempts": {
 		kind: "int",
-		usage: "Retries before -once fails (default: 12, 0: no limit). Without -once there is no limit",
+		usage:
+			"Number of retries before a run with -once fails (default: 12; 0 means no limit). Without -once there is no limit",
 	},
 	"consul-retry-backoff": {
 		kind: "duration",
@@ -263,6 +277,7 @@ const helpGroups: FlagGroups<typeof specs> = {
 
 /** The parsed command line. */
 export interface CommandLine {
+	/** What disco-env does: run normally, print the help, or print the version. */
 	readonly action: "run" | "help" | "version";
 	readonly once: boolean;
 	readonly compat: boolean;
@@ -284,9 +299,10 @@ export function parseCommandLine(args: readonly string[], compatByDefault: boole
 	const flags = parseOptions(args);
 	const { values } = flags;
 	const compat = values.compat ?? compatByDefault;
+	const actionWithoutHelp = values.v === true ? "version" : "run";
 
 	return {
-		action: flags.help ? "help" : values.v === true ? "version" : "run",
+		action: flags.help ? "help" : actionWithoutHelp,
 		once: values.once ?? false,
 		compat,
 		configPaths: values.config ?? [],
@@ -299,7 +315,9 @@ function* unusedArgumentWarnings({ values, rest }: ParsedFlags<typeof specs>): I
 	if (values.exec !== undefined && rest.length > 0) {
 		yield "the arguments after the options are ignored because -exec is set; quote the whole command, or omit -exec";
 	}
-	if (values["no-prefix"] !== undefined && !values.prefix && !values["optional-prefix"] && !values.secret) {
+
+	const hasPaths = values.prefix || values["optional-prefix"] || values.secret;
+	if (values["no-prefix"] !== undefined && !hasPaths) {
 		yield "-no-prefix has no effect without -prefix or -secret; in a configuration file, set no_prefix in the block";
 	}
 }
@@ -312,6 +330,7 @@ function parseOptions(args: readonly string[]): ParsedFlags<typeof specs> {
 	}
 }
 
+/** Converts the options to the form of a configuration file, so that both can be merged. */
 function flagsToLayer(flags: ParsedFlags<typeof specs>, compat: boolean): Layer {
 	const { values } = flags;
 	const words = commandWords(flags, compat);
@@ -404,6 +423,7 @@ function commandWords(flags: ParsedFlags<typeof specs>, compat: boolean): readon
 type ServiceLayer = NonNullable<Layer["service"]>[number];
 type ServiceFormats = Omit<ServiceLayer, "query">;
 
+/** Returns the `-prefix` and `-optional-prefix` options in command-line order, because later ones take precedence. */
 function collectPrefixes({ values, inOrder }: ParsedFlags<typeof specs>): Layer["prefix"] | undefined {
 	const noPrefix = values["no-prefix"];
 	const prefixes = inOrder
@@ -427,7 +447,7 @@ function collectRestartOptions(values: ParsedFlags<typeof specs>["values"]): Lay
 	return Object.keys(restart).length === 0 ? undefined : restart;
 }
 
-/** Returns the service queries. Each format applies to the query before it. */
+/** Returns the service queries. Each `-service-format-*` option applies to the `-service-query` before it. */
 function collectServiceQueries(flags: ParsedFlags<typeof specs>): readonly ServiceLayer[] | undefined {
 	const services: ServiceLayer[] = [];
 	for (const { name, text } of flags.inOrder) {
@@ -449,6 +469,7 @@ function collectServiceQueries(flags: ParsedFlags<typeof specs>): readonly Servi
 	return services.length === 0 ? undefined : services;
 }
 
+/** Returns the normalized signal name. A missing value, or one that means "no signal", is returned unchanged. */
 function validateSignal(text: string | undefined, flag: string): string | undefined {
 	return text === undefined || isNoSignal(text) ? text : parseSignal(text, `option -${flag}`);
 }

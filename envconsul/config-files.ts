@@ -16,7 +16,7 @@ import { configSchema, type Layer } from "./config-schema.ts";
 /** Maximum size of a configuration file; a larger file was probably named by mistake. */
 const fileBytesMax = 16 * 1024 * 1024;
 
-/** envconsul keys that have no effect in disco-env, each with an explanation. */
+/** envconsul keys that have no effect in disco-env, each with the explanation that its warning includes. */
 const ignored = new Map([
 	["exec.reload_signal", 'use on_change = "signal=NAME" to send a signal instead of restarting'],
 	["timeout", "use exec.kill_timeout"],
@@ -39,12 +39,14 @@ export function readConfigFiles(paths: readonly string[], warnings: string[] = [
 	const layers: Layer[] = [];
 	for (const path of paths.flatMap(listFiles)) {
 		const text = withReadError(path, () => readTextFileSync(path, { maxBytes: fileBytesMax }));
-		const file = normalizeToolFile(withoutPause(readLenientConfig(text, path)), { ignored, warn });
+		const parsed = withoutPause(readLenientConfig(text, path));
+		const file = normalizeToolFile(parsed, { ignored, warn });
 		layers.push(decodeObject(file, configSchema));
 	}
 	return layers;
 }
 
+/** Returns the path itself if it is a file, or else all configuration files below it. */
 function listFiles(path: string): string[] {
 	if (!withReadError(path, () => statSync(path)).isDirectory()) return [path];
 	const names = withReadError(path, () => configNames(path));

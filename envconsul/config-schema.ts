@@ -13,13 +13,15 @@ const command = field.custom<readonly string[]>((node, path) => {
 	throw invalidValue(node, path, 'a string or a list of strings, as in ["flask", "run"]');
 });
 
+/** Credentials for basic authentication: either `"USER:PASSWORD"` or a block. */
 const auth = field.textOr(
 	(text) => ({ enabled: true, ...parseBasicAuth(text) }),
 	field.object({ enabled: field.bool, username: field.text, password: field.text }),
 );
 
 /**
- * Parses `MIN` or `MIN:MAX`. An empty string disables waiting. Error: `FLAG_VALUE_INVALID`, with `what` in its message.
+ * Parses `MIN` or `MIN:MAX` into milliseconds. An empty string disables waiting. Error: `FLAG_VALUE_INVALID`, whose
+ * message names the option or key `origin`.
  */
 export function parseWait(text: string, what: string): { readonly min?: number; readonly max?: number } {
 	if (text.trim() === "") return { min: 0 };
@@ -88,7 +90,8 @@ export const configSchema = {
 		format_tag: field.text,
 		format_port: field.text,
 	}),
-	// Keys that envconsul does not have.
+
+	// The keys from here to `restart` are disco-env's additions; envconsul does not have them.
 	http: field.text,
 	service_links: field.texts,
 	map: field.texts,
@@ -108,6 +111,8 @@ export const configSchema = {
 		ready_timeout: field.durationMs,
 		abort_after: field.int,
 	}),
+
+	// More of envconsul's keys.
 	pristine: field.bool,
 	sanitize: field.bool,
 	upcase: field.bool,
@@ -116,6 +121,7 @@ export const configSchema = {
 	secret: paths,
 	vault: vaultBlock,
 	auto_auth: autoAuthBlock,
+
 	// Old names of envconsul's keys, which are still accepted.
 	token: field.text,
 	auth,

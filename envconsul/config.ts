@@ -26,16 +26,21 @@ export interface Command {
 	readonly splayMs: number;
 }
 
-/** The complete configuration of the program. */
+/** The complete configuration of disco-env. "The child" is the running command. */
 export interface Config {
+	/** How to connect to the agent. */
 	readonly client: ClientOptions;
+	/** How to connect to Vault. */
 	readonly secrets: VaultConfig;
+	/** The sources of the variables. Later sources override earlier ones. */
 	readonly sources: readonly Source[];
+	/** How keys are turned into variable names. */
 	readonly names: NameOptions;
-	/** Variables in disco-env's own environment are not replaced by those of the sources. */
+	/** Whether variables in disco-env's own environment take precedence over those from the sources. */
 	readonly keepExisting: boolean;
-	/** The child gets only the variables of the sources. */
+	/** Whether the child gets only the variables from the sources, without disco-env's own environment. */
 	readonly pristine: boolean;
+	/** The `exec.env` block, which adds variables to the child's environment or removes them. */
 	readonly filter: EnvironmentFilter;
 	/** The command, or undefined if disco-env only writes a file. */
 	readonly command: Command | undefined;
@@ -46,20 +51,22 @@ export interface Config {
 	readonly changeLimits: { readonly timeoutMs: number; readonly killTimeoutMs: number };
 	/** Where to write the variables (`-` is standard output) and in which format. If undefined, they are not written. */
 	readonly file: { readonly path: string; readonly format: VariableFormat } | undefined;
-	/** File in which the variables are saved, so that the program can start without the agent. */
+	/** File in which the variables are saved, so that the command can start while the agent is unavailable. */
 	readonly cachePath: string | undefined;
 	/** Whether the cache also stores the variables from Vault. */
 	readonly cachesSecrets: boolean;
-	/** Variables that are used if neither a source nor the program's own environment contains them. */
+	/** Variables that are used if neither a source nor disco-env's own environment contains them. */
 	readonly defaults: Variables;
+	/** The settings for rolling restarts, or undefined if restarts are not coordinated with other machines. */
 	readonly rolling: RollingConfig | undefined;
-	/** Read the sources once, and run the child until it exits. */
+	/** Whether to read the sources only once, and then run the child until it exits. */
 	readonly once: boolean;
 	/** The signal that stops both the child and disco-env, if any. */
 	readonly killSignal: NodeJS.Signals | undefined;
 	readonly reloadSignal: NodeJS.Signals | undefined;
 	/** How long to wait for changes to settle before each start. */
 	readonly wait: { readonly minMs: number; readonly maxMs: number } | undefined;
+	/** How failed reads are retried. `attemptsMax` applies only with `once`. */
 	readonly retry: { readonly attemptsMax: number; readonly firstMs: number; readonly maxMs: number };
 	/**
 	 * Maximum age of a stale response. If the responding server has been out of contact with the leader for longer, the
@@ -72,13 +79,13 @@ export interface Config {
 	readonly pidFile: string | undefined;
 	/** Address of the status server, if there is one. */
 	readonly http: string | undefined;
-	/** Behave exactly like envconsul. */
+	/** Whether to behave exactly like envconsul. */
 	readonly compat: boolean;
 }
 
 /**
- * Lists to which each layer adds its elements. For all other settings, the value of a later layer replaces the earlier
- * one.
+ * Keys whose lists are concatenated when layers (the configuration files and the command line) are merged. For all
+ * other keys, the value of a later layer replaces the earlier one.
  */
 const appendedKeys: ReadonlySet<string> = new Set(["prefix", "secret", "service", "service_links", "map", "default"]);
 
@@ -124,7 +131,7 @@ export function configFrom(
 
 	const sources = parseSources(layer, environment, compat);
 	const file = parseOutputFile(layer);
-	// Standard output cannot be rewritten after a change, so it is written once.
+	// Standard output cannot be rewritten after a change, so printing the variables implies `-once`.
 	const once = options.once || file?.path === "-";
 	const onChange = parseOnChange(layer.on_change ?? "restart");
 	const command = parseCommand(layer, file !== undefined);
@@ -138,6 +145,10 @@ export function configFrom(
 			"nothing to read: specify -prefix PATH, -secret PATH, -service NAME, -service-query NAME or -map NAME=KEY",
 		);
 	}
+
+	// With -once, disco-env often runs as part of another command, whose output should not be cluttered with log lines.
+	const defaultLogLevel = once || compat ? "WARN" : "INFO";
+	const environmentLogLevel = environment["CT_LOG"] ?? environment["ENVCONSUL"];
 
 	return {
 		client: clientOptions(layer, options.client),
@@ -169,7 +180,7 @@ export function configFrom(
 		onChange,
 		retriesCommands: layer.command_retry ?? true,
 		changeLimits: {
-			timeoutMs: layer.exec?.timeout || 300_000,
+			timeoutMs: layer.exec?.timeout || changeTimeoutMsDefault,
 			killTimeoutMs: layer.exec?.kill_timeout ?? killTimeoutMsDefault,
 		},
 		file,
@@ -187,11 +198,7 @@ export function configFrom(
 			maxMs: retry?.max_backoff ?? 60_000,
 		},
 		maxStaleMs: layer.max_stale ?? 2_000,
-		logLevel: requireLogLevel(
-			// With -once, disco-env often runs as part of another command, whose output should not be cluttered with log
-			// lines.
-			layer.log_level ?? environment["CT_LOG"] ?? environment["ENVCONSUL"] ?? (once || compat ? "WARN" : "INFO"),
-		),
+		logLevel: requireLogLevel(layer.log_level ?? environmentLogLevel ?? defaultLogLevel),
 		logFormat: parseLogFormat(layer.log_format ?? "text", "log_format"),
 		syslog: syslogConfig(layer.syslog, compat ? "envconsul" : "disco-env"),
 		pidFile: layer.pid_file || undefined,
@@ -200,11 +207,15 @@ export function configFrom(
 	};
 }
 
-/** Returns the number of attempts before `-once` gives up; 0 in the configuration means no limit. */
-function attemptsMax(attempts: number): number {
-	return attempts <= 0 ? Number.POSITIVE_INFINITY : attempts + 1;
+/** Converts the configured number of retries to the total number of attempts. 0 retries means no limit. */
+function attemptsMax(retries: number): number {
+	return retries <= 0 ? Number.POSITIVE_INFINITY : retries + 1;
 }
 
+/**
+ * Returns all sources in the order in which they are applied. With `stringPrefix` (compat mode), the prefix `app` also
+ * matches `app2/key`, as in envconsul.
+ */
 function parseSources(
 	layer: Layer,
 	environment: Readonly<Record<string, string | undefined>>,
@@ -236,7 +247,8 @@ function parseSources(
 
 	const links = (layer.service_links ?? []).map(parseServiceLinks);
 	const keys = (layer.map ?? []).map(parseMapping);
-	// Secrets come last so that they override keys, which more people are allowed to write.
+	// Secrets come last so that they override keys. More people may write keys, and they must not be able to replace a
+	// secret.
 	const secrets = (layer.secret ?? []).map((block) => parseSecret(block, environment));
 
 	const sources = [...prefixes, ...services, ...links, ...keys, ...secrets];
@@ -249,7 +261,10 @@ function parseOutputFile({ file, format }: Layer): Config["file"] {
 	if (!file && format === undefined) return undefined;
 	const known = variableFormats.find((each) => each === (format ?? "dotenv"));
 	if (known === undefined) {
-		throw new DiscoError("CONFIG_FORMAT_UNKNOWN", `format "${format}" is not one of ${variableFormats.join(", ")}`);
+		throw new DiscoError(
+			"CONFIG_FORMAT_UNKNOWN",
+			`invalid format "${format}"; expected one of ${variableFormats.join(", ")}`,
+		);
 	}
 	return { path: expandHome(file || "-"), format: known };
 }
@@ -258,12 +273,13 @@ function parseDefaults(texts: readonly string[]): Variables {
 	return new Map(
 		texts.map((text): [string, string] => {
 			const equals = text.indexOf("=");
-			if (equals < 1) throw new DiscoError("CONFIG_DEFAULT_INVALID", `default "${text}" is not NAME=VALUE`);
+			if (equals < 1) throw new DiscoError("CONFIG_DEFAULT_INVALID", `invalid default "${text}"; expected NAME=VALUE`);
 			return [text.slice(0, equals), text.slice(equals + 1)];
 		}),
 	);
 }
 
+const changeTimeoutMsDefault = 300_000;
 const killTimeoutMsDefault = 30_000;
 const readyTimeoutMsDefault = 60_000;
 
@@ -323,7 +339,7 @@ function resolveWait(wait: Layer["wait"]): Config["wait"] {
 function requireLogLevel(text: string): LogLevel {
 	const level = parseLogLevel(text);
 	if (level === undefined) {
-		throw new DiscoError("CONFIG_LOG_LEVEL", `log level "${text}" is not one of ${logLevels.join(", ")}`);
+		throw new DiscoError("CONFIG_LOG_LEVEL", `invalid log level "${text}"; expected one of ${logLevels.join(", ")}`);
 	}
 	return level;
 }
@@ -340,6 +356,10 @@ function tokenOptions(layer: Layer, { token, tokenFile }: ClientOptions): Pick<C
 	return token === undefined ? {} : { token };
 }
 
+/**
+ * Combines the agent settings from the configuration with those from environment variables (the second argument). The
+ * configuration takes precedence.
+ */
 function clientOptions(layer: Layer, { token, tokenFile, ...environment }: ClientOptions): ClientOptions {
 	const { address, transport } = layer.consul ?? {};
 	const ssl = layer.consul?.ssl ?? layer.ssl;
@@ -350,26 +370,32 @@ function clientOptions(layer: Layer, { token, tokenFile, ...environment }: Clien
 			: parseBasicAuth(`${auth.username}:${auth.password ?? ""}`);
 	const idleMs = transport?.disable_keep_alives === true ? 0 : transport?.idle_conn_timeout;
 
+	const environmentToken = {
+		...(token === undefined ? {} : { token }),
+		...(tokenFile === undefined ? {} : { tokenFile }),
+	};
+
 	return {
 		...environment,
 		...(address === undefined || address === "" ? {} : { address }),
-		...tokenOptions(layer, {
-			...(token === undefined ? {} : { token }),
-			...(tokenFile === undefined ? {} : { tokenFile }),
-		}),
+		...tokenOptions(layer, environmentToken),
 		...(basicAuth === undefined ? {} : { basicAuth }),
 		...(ssl?.enabled === undefined ? {} : { tlsEnabled: ssl.enabled }),
 		...(transport?.dial_timeout === undefined ? {} : { connectTimeoutMs: transport.dial_timeout }),
 		...(idleMs === undefined ? {} : { idleConnectionMs: idleMs }),
-		tls: {
-			...environment.tls,
-			...(ssl?.verify === undefined ? {} : { verify: ssl.verify }),
-			...(ssl?.cert ? { certFile: ssl.cert } : {}),
-			...(ssl?.key ? { keyFile: ssl.key } : {}),
-			...(ssl?.ca_cert ? { caFile: ssl.ca_cert } : {}),
-			...(ssl?.ca_cert_bytes ? { caText: ssl.ca_cert_bytes } : {}),
-			...(ssl?.ca_path ? { caFolder: ssl.ca_path } : {}),
-			...(ssl?.server_name ? { serverName: ssl.server_name } : {}),
-		},
+		tls: { ...environment.tls, ...configuredTlsOptions(ssl) },
+	};
+}
+
+/** Returns the TLS options that an `ssl` block sets. Empty strings count as not set. */
+function configuredTlsOptions(ssl: Layer["ssl"]): NonNullable<ClientOptions["tls"]> {
+	return {
+		...(ssl?.verify === undefined ? {} : { verify: ssl.verify }),
+		...(ssl?.cert ? { certFile: ssl.cert } : {}),
+		...(ssl?.key ? { keyFile: ssl.key } : {}),
+		...(ssl?.ca_cert ? { caFile: ssl.ca_cert } : {}),
+		...(ssl?.ca_cert_bytes ? { caText: ssl.ca_cert_bytes } : {}),
+		...(ssl?.ca_path ? { caFolder: ssl.ca_path } : {}),
+		...(ssl?.server_name ? { serverName: ssl.server_name } : {}),
 	};
 }

@@ -1,19 +1,27 @@
-/** Programs that read dotenv files; each has its own rules. Docker's `--env-file` does not support quotes. */
+/**
+ * Programs that read dotenv files, each with its own quoting rules: POSIX shells, `node --env-file`, npm's dotenv
+ * package, python-dotenv, and `docker run --env-file`, which does not support quotes at all.
+ */
 type Reader = "sh" | "node" | "npm" | "python" | "docker";
 
-/** A way to quote a value, and the programs that read it back unchanged. */
+/** A way to quote a value. */
 interface QuotingStyle {
+	/** The quote character, or an empty string for no quotes. */
 	readonly quote: string;
+	/** Returns the programs that read `value` back unchanged if it is quoted this way. */
 	readonly readers: (value: string) => readonly Reader[];
 }
 
+/** Matches `${`, which python-dotenv treats as the start of a variable reference. */
 const interpolated = /\$\{/;
 
 const quotingStyles: readonly QuotingStyle[] = [
 	{
 		quote: "",
 		readers(value) {
+			// Line breaks, comments, surrounding whitespace and a leading quote all need quoting.
 			if (/[\n#]|^\s|\s$|^['"`]/.test(value)) return [];
+			// A shell reads an unquoted value back only if it has no special characters.
 			if (/^[\p{L}\p{N}_%+,./:=@^-]*$/u.test(value)) return ["sh", "node", "npm", "python", "docker"];
 			return interpolated.test(value) ? ["node", "npm", "docker"] : ["node", "npm", "python", "docker"];
 		},
@@ -31,6 +39,7 @@ const quotingStyles: readonly QuotingStyle[] = [
 		quote: '"',
 		readers(value) {
 			if (/["\\]/.test(value)) return [];
+			// Shells expand $ and backquotes inside double quotes.
 			if (!/[$`]/.test(value)) return ["sh", "node", "npm", "python"];
 			return interpolated.test(value) ? ["node", "npm"] : ["node", "npm", "python"];
 		},
@@ -39,8 +48,8 @@ const quotingStyles: readonly QuotingStyle[] = [
 ];
 
 /**
- * The sets of programs that a quoting style should support, best first. Docker is dropped first, because it has its own
- * output format.
+ * The sets of programs that a quoting style should support, best first. Docker is the first to be given up, because its
+ * users can choose the `docker` format instead.
  */
 const preferences: readonly (readonly Reader[])[] = [
 	["sh", "node", "npm", "python", "docker"],

@@ -18,7 +18,7 @@ export interface Pair {
 	readonly modifyIndex: number;
 }
 
-/** The latest response from a source. */
+/** The latest response from a source. `kind` is the kind of the source (see source.ts). */
 export type SourceResponse =
 	| { readonly kind: "prefix"; readonly source: PrefixSource; readonly pairs: readonly Pair[] }
 	| { readonly kind: "service"; readonly source: ServiceSource; readonly instances: readonly CatalogServiceEntry[] }
@@ -35,6 +35,7 @@ export interface SecretResponse {
 	readonly version: string;
 }
 
+/** Controls how keys are turned into variable names. */
 export interface NameOptions {
 	/** Replaces each character outside `[A-Za-z0-9_]` with `_`. */
 	readonly sanitize: boolean;
@@ -42,11 +43,11 @@ export interface NameOptions {
 	/** Replaces the slashes between the parts of a key. If undefined, slashes are kept. */
 	readonly separator?: string | undefined;
 	/**
-	 * Also create variables for keys that end in a slash, as envconsul does. UIs create such keys to represent KV
+	 * Whether keys that end in a slash become variables too, as in envconsul. UIs create such keys to represent KV
 	 * folders.
 	 */
 	readonly folders?: boolean;
-	/** Skip secret values that are not strings, as envconsul does. */
+	/** Whether to skip secret values that are not strings, as envconsul does. */
 	readonly textsOnly?: boolean;
 }
 
@@ -83,8 +84,8 @@ export function environmentFrom(responses: readonly SourceResponse[], options: N
 }
 
 /**
- * Returns a version string that identifies the responses without revealing any value. It is the same for all programs
- * that received the same responses from the same sources, and differs after every change.
+ * Returns a version string that identifies the responses without revealing any value. It is the same for all disco-env
+ * processes that received the same responses from the same sources, and differs after every change.
  */
 export function responsesVersion(responses: readonly SourceResponse[]): string {
 	return responses.map((response) => [response.source.id, ...versionParts(response)].join("\n")).join("\n\n");
@@ -106,13 +107,15 @@ function versionParts(response: SourceResponse): readonly string[] {
 }
 
 /**
- * Returns the variable name for a key. The steps are applied in this order: path, format, separator, sanitize, upcase.
- * That matches recordings of envconsul (which has no separator). Returns undefined for keys that end in a slash and for
- * empty names.
+ * Returns the variable name for a key below a prefix, or undefined if the key is skipped: its name is empty, or it is a
+ * KV folder.
  */
 function prefixVariableName(source: PrefixSource, key: string, options: NameOptions): string | undefined {
-	const relativeKey = (key.startsWith(source.prefix) ? key.slice(source.prefix.length) : key).replace(/^\/+/, "");
-	if (relativeKey.trim() === "" || (relativeKey.endsWith("/") && options.folders !== true)) return undefined;
+	const withoutPrefix = key.startsWith(source.prefix) ? key.slice(source.prefix.length) : key;
+	const relativeKey = withoutPrefix.replace(/^\/+/, "");
+
+	const isSkippedFolder = relativeKey.endsWith("/") && options.folders !== true;
+	if (relativeKey.trim() === "" || isSkippedFolder) return undefined;
 	return variableName(source, relativeKey, options);
 }
 
@@ -126,6 +129,8 @@ function secretVariables(
 		const isText = typeof value === "string";
 		if (key.trim() === "" || value === null || (!isText && options.textsOnly === true)) return [];
 
+		// If the source has `key` blocks, only the keys that they name are used. Each block with a format yields one
+		// variable.
 		const blocks = source.keys?.filter(({ name }) => name === key);
 		if (blocks?.length === 0) return [];
 
@@ -135,12 +140,18 @@ function secretVariables(
 	});
 }
 
+/** Expands a name template. `{{ key | replaceKey "old" "new" }}` renames the key `old` and leaves all others alone. */
 function applyFormat(format: string, key: string): string {
 	return fillTemplate(format, { key, replaceKey: (from = "", to = "", piped = "") => (piped === from ? to : piped) });
 }
 
+/**
+ * Builds a variable name from a key. The steps are applied in envconsul's order: prepend the path, apply the format,
+ * replace slashes (which envconsul cannot do), sanitize, and convert to upper case.
+ */
 function variableName({ namePrefix, format }: PrefixSource | SecretSource, key: string, options: NameOptions): string {
-	let name = replaceSlashes(format === undefined ? namePrefix + key : applyFormat(format, namePrefix + key), options);
+	const formatted = format === undefined ? namePrefix + key : applyFormat(format, namePrefix + key);
+	let name = replaceSlashes(formatted, options);
 	if (options.sanitize) name = sanitizeName(name);
 	return options.upcase ? upcaseName(name) : name;
 }
@@ -158,8 +169,8 @@ function serviceFields(instance: CatalogServiceEntry): readonly (readonly [Servi
 }
 
 /**
- * Returns the variable name for a field of a service. For services, upcase is applied before sanitize, as in recordings
- * of envconsul.
+ * Returns the variable name for a field of a service. Unlike for keys, the name is converted to upper case before it is
+ * sanitized, because envconsul does the same.
  */
 function serviceVariableName(
 	source: ServiceSource,
@@ -184,7 +195,10 @@ function sanitizeName(name: string): string {
 	return name.replace(/[^A-Za-z0-9_]/gu, "_");
 }
 
-/** Converts each character separately, as Go does: characters that would become two (ß) stay unchanged. */
+/**
+ * Converts a name to upper case one character at a time, as Go does. A character whose upper case has two letters (ß)
+ * stays unchanged.
+ */
 function upcaseName(name: string): string {
 	return Array.from(name, (character) => {
 		const upper = character.toUpperCase();

@@ -12,10 +12,10 @@ const shellName = /^[A-Za-z_]\w*$/;
 /**
  * Returns the arguments with which to spawn a program with these variables.
  *
- * Node passes arguments and variables as UTF-8, so a value that is not valid UTF-8 needs a detour: a shell produces the
- * bytes (`printf` with octal escapes), and `env` sets them. Each replaces itself with the next program (exec), so the
- * process ID stays the same. `env` also sets the variables whose names a shell would drop. Such a value is limited to
- * about 30 KB, because an argument is limited to 128 KiB.
+ * Node passes arguments and variables as UTF-8, so it cannot pass a value that is not valid UTF-8. In that case, the
+ * program is started through `sh` and `env`: the shell produces the bytes (`printf` with octal escapes), and `env` sets
+ * them. Each replaces itself with the next program (exec), so the process ID stays the same. Such values are limited to
+ * about 30 KB, because each byte takes four characters and the script is one argument of at most 128 KiB.
  *
  * `findEnv` returns the path of the `env` program.
  */
@@ -33,6 +33,7 @@ export function buildExecution(
 	}
 	if (bytes.length === 0) return { file, args, env: texts };
 
+	// A shell drops variables with names such as `db/host`, so `env` has to set those too.
 	const assignments: [string, Value][] = [...bytes];
 	for (const [name, value] of Object.entries(texts)) {
 		if (shellName.test(name)) continue;
@@ -40,6 +41,7 @@ export function buildExecution(
 		delete texts[name];
 	}
 
+	// Each assignment ends in an extra `x`, which `%x` removes again, because `$(...)` would strip trailing newlines.
 	const script = [
 		...assignments.map(([name, value], index) => `v${index}=$(printf '${octal(name)}=${octal(value)}x')`),
 		`exec ${quoteForShell(findEnv())} ${assignments.map((_, index) => `"\${v${index}%x}"`).join(" ")} "$@"`,

@@ -35,6 +35,7 @@ function findOnWindows(name: string, path: string | undefined): string {
 	for (const dir of dirs) {
 		for (const extension of extensions) {
 			const file = dir === "" ? name + extension : join(dir, name + extension);
+			// Windows runs only files that have an extension.
 			if (/\.[^\\/.]+$/.test(file) && existsSync(file)) return file;
 		}
 	}

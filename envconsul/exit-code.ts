@@ -3,13 +3,25 @@ import type { ChildEnd } from "../lib/process/supervisor.ts";
 import { signalNumber } from "./signal-name.ts";
 
 /** disco-env's own exit codes, as documented by envconsul. All other codes come from the child. */
-export const exitCode = { general: 11, interrupted: 12, options: 13, runner: 14, configuration: 15 } as const;
+export const exitCode = {
+	/** An unexpected error. */
+	general: 11,
+	/** disco-env was stopped by a signal. */
+	interrupted: 12,
+	/** A command-line option is invalid. */
+	options: 13,
+	/** A source cannot be read, or the command cannot be started. */
+	runner: 14,
+	/** The configuration is invalid. */
+	configuration: 15,
+} as const;
 
 /** Returns the exit code for a fatal error. */
 export function exitCodeForError(thrown: unknown): number {
 	if (!(thrown instanceof DiscoError)) return exitCode.general;
 	if (thrown.code.startsWith("FLAG_")) return exitCode.options;
 	if (thrown.code.startsWith("CONFIG_")) return exitCode.configuration;
+	// A signal name can come from an option or from a file. Only the message shows which.
 	if (thrown.code === "SIGNAL_UNKNOWN")
 		return thrown.message.startsWith("option ") ? exitCode.options : exitCode.configuration;
 	return exitCode.runner;

@@ -17,12 +17,12 @@ const dockerLineBytesMax = 65_000;
  * Serializes the variables, in order, so that programs that read the format get back exactly the original values. A
  * value that the format cannot represent is rejected, never altered.
  *
- * - `shell`: `export NAME='...'` for POSIX shells; the only format for values that are not valid UTF-8
- * - `dotenv`: for npm's dotenv and `node --env-file`, and also for python-dotenv, shells and Docker if one quoting
- *   style suits them all (no carriage returns, and no values that need quotes but contain all three kinds)
- * - `docker`: for `docker run --env-file`, which does not support quotes (no line breaks)
- * - `systemd`: for `EnvironmentFile=`
- * - `json`: a single object
+ * - `shell`: `export NAME='...'` for POSIX shells. This is the only format for values that are not valid UTF-8.
+ * - `dotenv`: for npm's dotenv and `node --env-file`, and where possible also for python-dotenv, shells and Docker. It
+ *   rejects carriage returns, and values that need quotes but contain all three kinds.
+ * - `docker`: for `docker run --env-file`. It has no quotes, so it rejects line breaks.
+ * - `systemd`: for `EnvironmentFile=`.
+ * - `json`: a single object.
  *
  * Error: `VARIABLE_NOT_WRITABLE`, with the variable's name in its message.
  */
@@ -96,7 +96,9 @@ function requireText(name: string, value: Value, format: VariableFormat): string
 }
 
 function rejectNulBytes(name: string, value: Value): void {
-	if (!name.includes("\0") && !(typeof value === "string" ? value.includes("\0") : value.includes(0))) return;
+	const valueHasNul = typeof value === "string" ? value.includes("\0") : value.includes(0);
+	if (!name.includes("\0") && !valueHasNul) return;
+
 	throw new DiscoError(
 		"VARIABLE_NOT_WRITABLE",
 		`variable ${JSON.stringify(name)} has a NUL byte, which environment variables cannot contain; change or exclude the key`,

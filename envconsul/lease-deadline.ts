@@ -1,8 +1,8 @@
 import type { Clock, Timer } from "../lib/env/index.ts";
 
 /**
- * Signals when a restart can no longer wait for other programs, because a secret that the running child uses is about
- * to expire.
+ * Limits how long a restart may wait for its turn in a rolling restart. After Vault has replaced a leased secret, the
+ * running child still uses the old one, so it must be restarted before that lease expires.
  */
 export class LeaseDeadline {
 	readonly #clock: Clock;
@@ -15,12 +15,17 @@ export class LeaseDeadline {
 		this.#onDue = onDue;
 	}
 
-	/** Aborted when half of the secret's remaining lifetime has passed. The other half is reserved for the restart. */
+	/**
+	 * Aborted when half of the old secret's remaining lifetime has passed. The other half is reserved for the restart.
+	 */
 	get signal(): AbortSignal {
 		return this.#due.signal;
 	}
 
-	/** Records that a replaced secret expires at this monotonic time. */
+	/**
+	 * Records that a replaced secret expires at this monotonic time. If several secrets expire, the earliest deadline
+	 * applies.
+	 */
 	endsAt(endMs: number): void {
 		const nowMs = this.#clock.monotonicMs();
 		const delayMs = Math.max(0, (endMs - nowMs) / 2);

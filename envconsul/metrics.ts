@@ -7,30 +7,34 @@ import {
 } from "../lib/metrics/index.ts";
 import type { Expiry } from "../lib/secrets/vault.ts";
 
-/** All metrics of disco-env except those of its own process. */
+/** The metrics of disco-env, apart from the standard process metrics (CPU, memory and so on). */
 export const envMetrics = {
 	disco_env_command_running: { type: "gauge", help: "1 while the command is running." },
 	disco_env_notifications_total: {
 		type: "counter",
-		help: "Changes that were announced to the running command by a signal or a command (-on-change).",
+		help: "Number of changes that triggered the -on-change signal or command.",
 	},
 	disco_env_ready: { type: "gauge", help: "1 when every source has responded and the variables are applied." },
 	disco_env_refused_total: {
 		type: "counter",
-		help: "Changes that were not applied because a file could not be written or a command could not run.",
+		help: "Number of changes that were not applied because a file could not be written or a command could not run.",
 	},
 	disco_env_secret_expiry_seconds: {
 		type: "gauge",
 		unit: "seconds",
 		help: "Unix time at which the Vault token or a lease expires.",
 	},
-	disco_env_starts_total: { type: "counter", help: "Starts of the command, including restarts after changes." },
+	disco_env_starts_total: {
+		type: "counter",
+		help: "Number of times that the command was started, including restarts after changes.",
+	},
 } as const satisfies MetricTable;
 
 /** The state of a running disco-env. */
 export interface EnvStatus {
 	readonly isReady: boolean;
 	readonly isRunning: boolean;
+	/** When the Vault token and the secrets' leases expire. */
 	readonly expiries: readonly Expiry[];
 	readonly counts: { readonly starts: number; readonly notifications: number; readonly refused: number };
 }

@@ -29,8 +29,11 @@ export function* findMistakes(layer: Layer, config: Config): Iterable<string> {
 		if (layer.restart?.abort_after !== undefined && onChange.kind !== "exec")
 			yield "-abort-after has no effect without -ready";
 	}
-	if ((layer.exec?.splay ?? layer.splay) && (command === undefined || onChange.kind !== "restart")) {
-		yield "-exec-splay has no effect because no command is restarted on changes; use -restart-lock to take turns";
+
+	const hasSplay = Boolean(layer.exec?.splay ?? layer.splay);
+	const restartsCommand = command !== undefined && onChange.kind === "restart";
+	if (hasSplay && !restartsCommand) {
+		yield "-exec-splay has no effect because no command is restarted on changes; use -restart-lock to apply changes on one machine at a time";
 	}
 	if (onChange.kind === "signal" && file === undefined) {
 		yield "-on-change signal cannot change the variables of a running command; add -file, and let the command read it";

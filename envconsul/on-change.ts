@@ -3,11 +3,13 @@ import { parseSignal } from "./signal-name.ts";
 
 /** What to do with a running command when its variables change. */
 export type OnChange =
+	/** Stops the command and starts it again with the new variables. */
 	| { readonly kind: "restart" }
 	/** Sends a signal so that the command can reread the file. Its environment stays the same. */
 	| { readonly kind: "signal"; readonly signal: NodeJS.Signals }
 	/** Runs another command with the new variables. */
 	| { readonly kind: "exec"; readonly command: string }
+	/** Only updates the file, if there is one. */
 	| { readonly kind: "none" };
 
 /** Parses `restart`, `signal=HUP`, `exec=COMMAND` or `none`. Errors: `CONFIG_ON_CHANGE_INVALID`, `SIGNAL_UNKNOWN`. */
@@ -21,6 +23,6 @@ export function parseOnChange(text: string): OnChange {
 
 	throw new DiscoError(
 		"CONFIG_ON_CHANGE_INVALID",
-		`on-change "${text}" is not restart, signal=NAME, exec=COMMAND or none`,
+		`invalid on-change action "${text}"; expected restart, signal=NAME, exec=COMMAND or none`,
 	);
 }

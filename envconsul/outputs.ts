@@ -9,6 +9,7 @@ import { isCached, type WantedVariables } from "./wanted.ts";
 
 /** A file that has been written, but whose `-on-change` command has not succeeded yet. */
 interface Trial {
+	/** Called after the command has succeeded. Removes the file's pending marker, and writes the cache. */
 	commit(): Promise<void>;
 	/**
 	 * Restores the previous file. If there was none, the new file stays, because a program may need it to start at all.
@@ -24,7 +25,9 @@ export class Outputs {
 	readonly #logger: Logger;
 	readonly #print: (bytes: Uint8Array) => void;
 	#file: VariablesFile | undefined;
+	// The content that was last written to the file.
 	#written: { readonly path: string; readonly content: Uint8Array } | undefined;
+	// The variables that were last written to the cache.
 	#cached: { readonly path: string; readonly variables: Variables } | undefined;
 
 	constructor(logger: Logger, print: (bytes: Uint8Array) => void) {
@@ -34,18 +37,18 @@ export class Outputs {
 
 	/** Writes the file and the cache, each only if its content has changed since it was last written. */
 	async write(wanted: WantedVariables, config: Config): Promise<void> {
-		await this.#writeFile(wanted, config, false);
+		await this.#writeFile(wanted, config, { isPending: false });
 		await this.#writeCache(wanted, config);
 	}
 
 	/**
-	 * Writes the file, but defers the cache until the commit, so that the cache never holds a value that made the command
-	 * fail.
+	 * Writes the file before the `-on-change` command runs, and marks it as pending. The cache is written only on commit,
+	 * so that it never holds a value that made the command fail.
 	 */
 	async writeOnTrial(wanted: WantedVariables, config: Config): Promise<Trial> {
 		const file = await this.#open(config);
 		const previous = file?.read();
-		await this.#writeFile(wanted, config, true);
+		await this.#writeFile(wanted, config, { isPending: true });
 
 		return {
 			commit: async () => {
@@ -62,8 +65,8 @@ export class Outputs {
 	}
 
 	/**
-	 * Returns the record that stores a command's attempts with these variables, or undefined if there is no regular file
-	 * to keep it next to.
+	 * Returns the record that counts a command's attempts with these variables, and the path of the marker file that
+	 * stores it. The marker is kept next to the variables file, so the result is undefined if that is not a regular file.
 	 */
 	async attemptsFor(command: string, { forFile }: WantedVariables, config: Config) {
 		const file = await this.#open(config);
@@ -74,8 +77,9 @@ export class Outputs {
 	}
 
 	/**
-	 * Compares the file that an earlier run left behind with the wanted content. The file also counts as outdated if its
-	 * command never succeeded.
+	 * Compares the file that an earlier run left behind with the desired content. The file also counts as `outdated` if
+	 * it is still marked as pending, because its command never succeeded. If no file is configured, the result is
+	 * `current`.
 	 */
 	async compare({ forFile }: WantedVariables, config: Config): Promise<"missing" | "outdated" | "current"> {
 		const file = await this.#open(config);
@@ -83,9 +87,12 @@ export class Outputs {
 
 		const content = file.read();
 		if (content === undefined) return "missing";
-		return content.equals(formatVariables(forFile, config.file.format)) && !file.mark.exists() ? "current" : "outdated";
+
+		const isCurrent = content.equals(formatVariables(forFile, config.file.format)) && !file.mark.exists();
+		return isCurrent ? "current" : "outdated";
 	}
 
+	/** Returns the variables file, or undefined if the variables are printed or not written at all. */
 	async #open({ file }: Config): Promise<VariablesFile | undefined> {
 		if (file === undefined || file.path === "-") return undefined;
 
@@ -95,7 +102,11 @@ export class Outputs {
 		return this.#file;
 	}
 
-	async #writeFile({ forFile }: WantedVariables, config: Config, isPending: boolean): Promise<void> {
+	async #writeFile(
+		{ forFile }: WantedVariables,
+		config: Config,
+		{ isPending }: { readonly isPending: boolean },
+	): Promise<void> {
 		if (config.file === undefined) return;
 		const { path, format } = config.file;
 
@@ -111,7 +122,7 @@ export class Outputs {
 		this.#written = { path, content };
 	}
 
-	async #writeCache({ sources: variables }: WantedVariables, config: Config): Promise<void> {
+	async #writeCache({ forCache: variables }: WantedVariables, config: Config): Promise<void> {
 		const path = config.cachePath;
 		if (path === undefined || variables === undefined) return;
 		if (this.#cached?.path === path && sameVariables(this.#cached.variables, variables)) return;

@@ -3,14 +3,16 @@ import { isProcessOne, reaperMark } from "../lib/process/process-one.ts";
 import { textOrBytes, type Value, type Variables } from "./environment.ts";
 
 /**
- * Returns disco-env's own environment. Node replaces bytes that are not valid UTF-8 with U+FFFD, so if that character
- * occurs, the raw bytes are read from /proc. If disco-env runs under a shell that reaps zombies (process-one.ts), the
- * environment of process 1 is used instead, because shells drop variables whose names they consider invalid.
+ * Returns the environment that disco-env was started with. Node replaces bytes that are not valid UTF-8 with U+FFFD, so
+ * if that character occurs, the raw bytes are read from /proc. If disco-env runs under a shell that reaps zombies
+ * (process-one.ts), the environment of process 1 is used instead, because shells drop variables whose names they
+ * consider invalid.
  */
 export function ownVariables(): Variables {
-	const own = readVariables(isProcessOne() && process.pid !== 1 ? "1" : "self");
-	own.delete(reaperMark);
-	return own;
+	const isUnderReaper = isProcessOne() && process.pid !== 1;
+	const variables = readVariables(isUnderReaper ? "1" : "self");
+	variables.delete(reaperMark);
+	return variables;
 }
 
 function readVariables(pid: "self" | "1"): Map<string, Value> {
@@ -18,9 +20,11 @@ function readVariables(pid: "self" | "1"): Map<string, Value> {
 	for (const [name, value] of Object.entries(process.env)) variables.set(name, value ?? "");
 
 	const hasInvalidUtf8 = [...variables.values()].some((value) => (value as string).includes("\ufffd"));
-	return (hasInvalidUtf8 || pid === "1" ? readRawVariables(pid) : undefined) ?? variables;
+	if (!hasInvalidUtf8 && pid === "self") return variables;
+	return readRawVariables(pid) ?? variables;
 }
 
+/** Reads a process's environment from /proc. Returns undefined if that fails, as on systems without /proc. */
 function readRawVariables(pid: "self" | "1"): Map<string, Value> | undefined {
 	try {
 		const variables = new Map<string, Value>();

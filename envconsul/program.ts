@@ -19,7 +19,8 @@ import { forwardedSignals } from "./signal-name.ts";
 /** Runs disco-env with the given arguments and returns the exit code. */
 export async function runProgram(args: readonly string[]): Promise<number> {
 	try {
-		const commandLine = parseCommandLine(args, parseBool(process.env["DISCO_COMPAT"] ?? "") ?? false);
+		const compatByDefault = parseBool(process.env["DISCO_COMPAT"] ?? "") ?? false;
+		const commandLine = parseCommandLine(args, compatByDefault);
 		if (commandLine.action === "help") {
 			process.stdout.write(usage());
 			return 0;
@@ -60,9 +61,11 @@ async function runUntilExit(commandLine: CommandLine): Promise<number> {
 		log: baseLogger,
 		variables: process.env,
 	});
+	// This logger redacts the values of secrets.
 	const logger = secrets.log;
 
 	for (const warning of warnings) logger.warn(warning);
+	// Still being process 1 means that the shell that reaps zombies could not be started.
 	if (process.pid === 1) logger.warn(zombieWarning);
 
 	const closePidFile = openPidFile(config.pidFile);
@@ -89,7 +92,7 @@ async function runUntilExit(commandLine: CommandLine): Promise<number> {
 				for (const warning of next.warnings) logger.warn(warning);
 				runner.reload(next.config);
 			} catch (error) {
-				// An error in a file must not stop the running child.
+				// An invalid configuration file must not stop the running child.
 				logger.error(`configuration not reloaded: ${errorMessage(error)}`);
 			}
 		});
@@ -150,13 +153,14 @@ async function readConfig(commandLine: CommandLine): Promise<{ config: Config; w
 	});
 	if (config.compat) return { config, warnings: [] };
 
-	// The token stays in the client's options, so the child never gets it.
+	// Add the user's token to the client options only. It is not put in the environment, so the child never sees it.
 	const client = withToolAccess(config.client, process.env);
 	return { config: { ...config, client }, warnings: [...warnings, ...findMistakes(layer, config)] };
 }
 
 /**
- * Adds the token from `CONSUL_TOKEN`, an older variable that overrides `CONSUL_HTTP_TOKEN` in recordings of envconsul.
+ * Copies `CONSUL_TOKEN`, if it is set, to `CONSUL_HTTP_TOKEN`. envconsul still accepts this older name, and gives it
+ * precedence.
  */
 function withOldTokenName(env: Readonly<Record<string, string | undefined>>): Record<string, string | undefined> {
 	return { ...env, ...(env["CONSUL_TOKEN"] ? { CONSUL_HTTP_TOKEN: env["CONSUL_TOKEN"] } : {}) };
@@ -177,8 +181,8 @@ function listenToSignals(runner: Runner, config: Config, reload: () => Promise<v
 }
 
 /**
- * Kills the child whenever this process exits (unless by SIGKILL), except in compat mode, because envconsul leaves it
- * running. Also exits on uncaught errors.
+ * Makes this process kill the child whenever it exits (unless it is killed by SIGKILL). Compat mode leaves the child
+ * running, as envconsul does. Also makes this process exit on uncaught errors.
  */
 function preventOrphanedChild(runner: Runner, compat: boolean): void {
 	if (!compat) process.on("exit", () => runner.killChild());

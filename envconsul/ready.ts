@@ -18,6 +18,11 @@ const retryDelay = { firstMs: 25, maxMs: 400 };
 /** Timeout of one attempt. */
 const attemptTimeoutMs = 5_000;
 
+const defaultPorts: ReadonlyMap<string, number> = new Map([
+	["http:", 80],
+	["https:", 443],
+]);
+
 /**
  * Parses `http://[HOST]:PORT/PATH`, `https://...` or `tcp://[HOST]:PORT`. The default host is 127.0.0.1. Error:
  * `CONFIG_READY_INVALID`.
@@ -25,12 +30,13 @@ const attemptTimeoutMs = 5_000;
 export function parseReadyProbe(text: string): ReadyProbe {
 	const withHost = text.replace(/^(https?|tcp):\/\/:/, "$1://127.0.0.1:");
 	const url = URL.canParse(withHost) ? new URL(withHost) : undefined;
-	const port = Number(url?.port || (url?.protocol === "https:" ? 443 : url?.protocol === "http:" ? 80 : 0));
+	// TCP has no default port, so a missing one becomes 0 and is rejected.
+	const port = Number(url?.port || (defaultPorts.get(url?.protocol ?? "") ?? 0));
 
 	if (url === undefined || !/^(?:https?|tcp):$/.test(url.protocol) || url.hostname === "" || port === 0) {
 		throw new DiscoError(
 			"CONFIG_READY_INVALID",
-			`ready "${text}" is not an address such as http://:8080/health or tcp://:5432`,
+			`invalid ready address "${text}"; expected an address such as http://:8080/health or tcp://:5432`,
 		);
 	}
 

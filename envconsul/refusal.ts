@@ -4,8 +4,8 @@ import { CommandAttempts } from "../lib/process/attempts.ts";
 import { sameVariables, type Variables } from "./environment.ts";
 
 /**
- * Errors that only a different value can fix, so they are not retried. Others, such as a missing program or a full
- * disk, may clear up on their own.
+ * Error codes that only a different value can fix, so these errors are not retried. Other errors, such as a missing
+ * program or a full disk, may clear up on their own.
  */
 const valueErrors: ReadonlySet<string | undefined> = new Set(["VARIABLE_UNUSABLE", "VARIABLE_NOT_WRITABLE"]);
 
@@ -16,8 +16,8 @@ interface RefusedChange {
 }
 
 /**
- * Remembers a change that could not be applied on this machine, so that the status can report it, and retries it like a
- * failed command.
+ * Remembers the last change that could not be applied on this machine, for example because the file could not be
+ * written. The status reports its reason, and it is retried with the same backoff as a failed command.
  */
 export class Refusal {
 	readonly #clock: Clock;
@@ -33,7 +33,10 @@ export class Refusal {
 		return this.#matching(variables)?.reason;
 	}
 
-	/** Records a refusal, and calls `retry` when the next attempt is due. */
+	/**
+	 * Records that these variables were rejected, and calls `retry` when the next attempt is due. No retry is scheduled
+	 * if `retries` is false or the error is permanent.
+	 */
 	async record(variables: Variables, error: unknown, retries: boolean, retry: () => void): Promise<void> {
 		const attempts = this.#matching(variables)?.attempts ?? new CommandAttempts({ clock: this.#clock, retries });
 		const refused = { variables, reason: errorMessage(error), attempts };
@@ -41,6 +44,7 @@ export class Refusal {
 		this.#refused = refused;
 
 		const pauseMs = valueErrors.has(errorCode(error)) ? undefined : await attempts.end("failed");
+		// A newer rejection or a `clear` during the `await` makes this retry obsolete.
 		if (pauseMs !== undefined && this.#refused === refused) this.#timer = this.#clock.after(pauseMs, retry);
 	}
 
@@ -49,6 +53,7 @@ export class Refusal {
 		this.#refused = undefined;
 	}
 
+	/** Returns the rejected change if it has exactly these variables. */
 	#matching(variables: Variables | undefined): RefusedChange | undefined {
 		const refused = this.#refused;
 		return refused && variables && sameVariables(refused.variables, variables) ? refused : undefined;

@@ -7,24 +7,38 @@ import type { Config } from "./config.ts";
 import { waitUntilReady } from "./ready.ts";
 import { takeTurn } from "./rolling.ts";
 
-/** The period during which this program may restart its child while other programs wait. */
+/**
+ * This process's turn in a rolling restart: the period during which it holds the restart lock and may restart its
+ * child. The other disco-env processes that share the lock wait meanwhile. `version` identifies the variables that are
+ * being rolled out.
+ */
 export interface RestartTurn {
 	/** Returns whether the rollout of this version was aborted, because too many restarts failed. */
 	isAborted(version: string): Promise<boolean>;
-	/** Waits until the application is ready. If it never becomes ready, records the failure for the other programs. */
+	/** Waits until the application is ready. If it never becomes ready, records the failure for the other processes. */
 	awaitReady(version: string, child: Child | undefined): Promise<void>;
-	/** Records for the other programs that the `-on-change` command failed. */
+	/** Records for the other processes that the `-on-change` command failed. */
 	recordFailure(version: string): Promise<void>;
+	/** Releases the lock, so that the next process can restart. */
 	end(): Promise<void>;
 }
 
-/** Coordinates restarts with other programs, if a restart lock is configured. */
+/** Coordinates restarts with other disco-env processes, if a restart lock is configured. */
 export interface Restarts {
-	/** Waits for this program's turn, or until `due` is aborted. Returns immediately if there is no lock. */
+	/**
+	 * Waits for this process's turn. Returns immediately if no lock is configured. If `deadline` is aborted first,
+	 * returns a turn without the lock.
+	 */
 	turn(config: Config, due: AbortSignal): Promise<RestartTurn>;
-	/** Resolves once the result of a restart in progress has been recorded for the other programs. */
+	/**
+	 * Resolves once the readiness check in progress, if any, has finished and recorded its result for the other
+	 * processes.
+	 */
 	settling(): Promise<void>;
-	/** Stops waiting and gives up the turn. Takes at most `closeTimeoutMs`, and is safe to call more than once. */
+	/**
+	 * Stops waiting for the lock, and waits for the current turn to end. Takes at most `closeTimeoutMs`, and is safe to
+	 * call more than once.
+	 */
 	close(): Promise<void>;
 }
 
@@ -60,6 +74,7 @@ export function createRestarts(clock: Clock, logger: Logger): Restarts {
 			signal.addEventListener("abort", stopWaiting);
 		}
 
+		// `turn` is undefined if the wait was aborted before the lock was acquired.
 		const turn = await takeTurn({ client, config: rolling, clock, logger, signal: waiting.signal });
 		due.removeEventListener("abort", stopWaiting);
 		closing.signal.removeEventListener("abort", stopWaiting);
@@ -70,11 +85,11 @@ export function createRestarts(clock: Clock, logger: Logger): Restarts {
 		const recordFailure = async (version: string, what: string) => {
 			if (turn === undefined) return;
 			try {
-				const failed = await turn.recordFailure(version);
-				const stops = failed >= rolling.abortAfter ? "; no other program will restart with them" : "";
-				logger.error(`${what} (failed restarts with these variables: ${failed})${stops}`);
+				const failedCount = await turn.recordFailure(version);
+				const consequence = failedCount >= rolling.abortAfter ? "; no other program will restart with them" : "";
+				logger.error(`${what} (failed restarts with these variables: ${failedCount})${consequence}`);
 			} catch (error) {
-				logger.error(`${what}, and failed to record this for the other programs: ${errorMessage(error)}`);
+				logger.error(`${what}; failed to record this for the other programs: ${errorMessage(error)}`);
 			}
 		};
 
@@ -82,6 +97,7 @@ export function createRestarts(clock: Clock, logger: Logger): Restarts {
 			const probe = rolling.ready;
 			if (turn === undefined || probe === undefined) return;
 
+			// Stop probing when the child exits or disco-env is closing.
 			const ended = new AbortController();
 			const abort = () => ended.abort();
 			void child?.ended.then(abort);
@@ -91,7 +107,8 @@ export function createRestarts(clock: Clock, logger: Logger): Restarts {
 			const isReady = await waitUntilReady(probe, { timeoutMs: rolling.readyTimeoutMs, clock, signal });
 			closing.signal.removeEventListener("abort", abort);
 
-			if (!isReady && !closing.signal.aborted) await recordFailure(version, "not ready after the restart");
+			if (!isReady && !closing.signal.aborted)
+				await recordFailure(version, "the command is not ready after the restart");
 		};
 
 		return {

@@ -4,32 +4,37 @@ import { DiscoError, errorMessage } from "../lib/errors.ts";
 import type { Logger } from "../lib/log/index.ts";
 import type { ReadyProbe } from "./ready.ts";
 
-/** Settings for a rolling restart across several programs that have the same sources. */
+/**
+ * Settings for a rolling restart across several disco-env processes that have the same sources. The processes take
+ * turns through a lock in the KV store. They count failed restarts in the key `LOCK/.waves`, so that bad variables are
+ * not rolled out to all of them.
+ */
 export interface RollingConfig {
-	/** KV path of the lock; programs with the same path wait for each other. */
+	/** KV path of the lock; processes with the same path wait for each other. */
 	readonly lock: string;
-	/** Number of programs that may restart at the same time. */
+	/** Number of processes that may restart their commands at the same time. */
 	readonly limit: number;
+	/** How to check that the restarted command is ready. If undefined, the turn ends without a check. */
 	readonly ready: ReadyProbe | undefined;
 	readonly readyTimeoutMs: number;
-	/** Number of failed restarts after which no other program restarts with these variables. */
+	/** Number of failed restarts after which no other process restarts with the same variables. */
 	readonly abortAfter: number;
 }
 
-/** Permission to restart now. */
+/** The permission to restart, which lasts as long as this process holds the lock. */
 export interface Turn {
 	/** Returns whether too many restarts have failed with this `version` of the sources' data. */
 	isAborted(version: string): Promise<boolean>;
 	/** Records that a restart with `version` failed, and returns how many have failed so far. */
 	recordFailure(version: string): Promise<number>;
-	/** Lets the next program restart. Never fails. */
+	/** Releases the lock, so that the next process can restart. Never fails. */
 	end(): Promise<void>;
 }
 
 const retryMs = 2_000;
 /** Maximum number of versions whose failures are remembered. */
 const wavesMax = 16;
-/** Maximum number of check-and-set attempts to record a failure while other programs are writing too. */
+/** Maximum number of check-and-set attempts to record a failure while other processes are writing too. */
 const casTriesMax = 20;
 
 /** The rollout of one version of the variables, with its number of failed restarts. */
@@ -38,7 +43,7 @@ interface Wave {
 	readonly failed: number;
 }
 
-/** Waits for this program's turn, retrying after errors. Returns undefined if `signal` is aborted first. */
+/** Waits for the restart lock, retrying after errors. Returns undefined if `signal` is aborted first. */
 export async function takeTurn(options: {
 	readonly client: Client;
 	readonly config: RollingConfig;
@@ -97,13 +102,13 @@ function createTurn(held: HeldLock, client: Client, lock: string, abortAfter: nu
 	};
 }
 
-/** Returns a short ID that is the same for all programs that received the same responses. */
+/** Returns a short ID for a version. It is the same for all processes that received the same responses. */
 async function waveId(version: string): Promise<string> {
 	const { createHash } = await import("node:crypto");
 	return createHash("sha256").update(version).digest("hex").slice(0, 32);
 }
 
-/** Treats an invalid value as empty, so that a corrupt key does not prevent restarts. */
+/** Decodes the stored list. An invalid value counts as empty, so that a corrupt key does not prevent restarts. */
 function parseWaves(base64: string | null): readonly Wave[] {
 	try {
 		const waves = JSON.parse(Buffer.from(base64 ?? "", "base64").toString("utf8")) as unknown;

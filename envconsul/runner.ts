@@ -18,9 +18,9 @@ import { openSession, type Session } from "./session.ts";
 import { type ComputeWanted, createComputeWanted, type WantedVariables } from "./wanted.ts";
 
 export interface RunnerOptions {
-	/** disco-env's own environment. */
+	/** The environment that disco-env was started with. */
 	readonly own: Variables;
-	/** disco-env's own PATH. */
+	/** disco-env's own PATH, which is used to look up commands. */
 	readonly path: string | undefined;
 	readonly clock: Clock;
 	readonly random: Pick<Random, "next">;
@@ -32,7 +32,7 @@ export interface RunnerOptions {
 	readonly onError: (message: string) => void;
 }
 
-/** A running disco-env, which watches the sources and keeps the child up to date. */
+/** A running disco-env, which watches the sources and keeps the child (the running command) up to date. */
 export interface Runner {
 	/** Handles every signal except the reload signal. */
 	signal(signal: NodeJS.Signals): void;
@@ -55,6 +55,11 @@ export function startRunner(config: Config, options: RunnerOptions): Runner {
 	return new ChildRunner(config, options);
 }
 
+/**
+ * The runner's state machine. Every change in a source calls `#update`, which loops until the applied variables match
+ * the desired ones. Each pass either starts the application (`#applyWithoutChild`), or waits for this process's turn
+ * and then restarts the child, signals it, or runs the `-on-change` command (`#applyChange`).
+ */
 class ChildRunner implements Runner {
 	readonly finished: Promise<number>;
 	readonly #options: RunnerOptions;
@@ -90,6 +95,7 @@ class ChildRunner implements Runner {
 		this.#changeCommand = new ChangeCommand({ ...options, outputs: this.#outputs });
 		this.#refusal = new Refusal(clock);
 		this.#deadline = new LeaseDeadline(clock, () => {
+			// A secret is about to expire, so even variables that were rejected are now worth another try.
 			this.#variables.reconsider();
 			void this.#update();
 		});
@@ -152,15 +158,17 @@ class ChildRunner implements Runner {
 		}
 	}
 
-	/** Applies the current variables once. Returns false if there is nothing more to do. */
+	/** Makes one attempt to apply the current variables. Returns false if the update loop should stop. */
 	async #applyNext(): Promise<boolean> {
 		const config = this.#config;
 		if (this.#child !== undefined) return this.#applyChange(this.#child);
 		if (config.command !== undefined || config.onChange.kind !== "exec") return this.#begin();
 
+		// There is no child to start, so the changes are applied only by the `-on-change` command.
 		const next = this.#wanted();
 		if (next === undefined) return false;
 
+		// At startup, skip the command if an earlier run has already applied the same file.
 		const isFirst = this.#variables.last === undefined && !this.#changeCommand.hasFailed;
 		const file = isFirst ? await this.#outputs.compare(next, config) : "outdated";
 		if (file === "current") return this.#begin();
@@ -173,12 +181,13 @@ class ChildRunner implements Runner {
 		return true;
 	}
 
-	/** Writes the file and starts the child, if they are configured. Returns false if there is nothing more to do. */
+	/** Writes the file and starts the child, if they are configured. Returns false if the update loop should stop. */
 	async #begin(): Promise<boolean> {
 		const next = this.#wanted();
 		if (next === undefined) return false;
 
 		this.#variables.force(false);
+		// A failure of the first write is fatal. Later failures only reject the change.
 		if (this.#variables.last === undefined) await this.#outputs.write(next, this.#config);
 		else if (!(await this.#rewrite(next))) return true;
 
@@ -186,21 +195,23 @@ class ChildRunner implements Runner {
 	}
 
 	/**
-	 * Starts the replacement for a stopped child. `checked` has passed all checks under `config`, and has already been
-	 * written to the files.
+	 * Starts the replacement for a stopped child, with the newest variables if they are usable. Otherwise it falls back
+	 * to `checked`, which has passed all checks under `config` and has already been written to the files.
 	 */
 	async #resume(checked: WantedVariables, config: Config): Promise<void> {
-		// Include changes that arrived while the old process was stopping, unless they would leave us without a child.
+		// Include changes that arrived while the old process was stopping, unless the command cannot be started with them.
 		const newest = this.#wanted();
 		const isUsable = newest !== undefined && this.#canStart(newest, undefined) && (await this.#rewrite(newest));
 
+		// If the configuration was reloaded meanwhile and the fallback is used, the reload still has to be applied.
 		if (isUsable || config === this.#config) this.#variables.force(false);
 
-		// If newer variables were rejected, the next round checks them again and reports them in the status.
+		// If the newer variables were rejected, the next pass of the update loop checks them again and reports them in the
+		// status.
 		await (isUsable ? this.#activate(newest, this.#config) : this.#activate(checked, config));
 	}
 
-	/** Starts the child with variables that are already in the files. Returns false if there is nothing more to do. */
+	/** Starts the child with variables that are already in the files. Returns false if the update loop should stop. */
 	async #activate(next: WantedVariables, config: Config): Promise<boolean> {
 		this.#variables.apply(next);
 		this.#refusal.clear();
@@ -210,20 +221,25 @@ class ChildRunner implements Runner {
 		if (config.command !== undefined) await this.#start(config.command, next.child);
 		else if (config.once) this.#finish(0);
 
-		// With -once, cached variables and defaults are final.
-		if (config.once && next.sources === undefined) this.#session?.close();
+		// With -once, stop waiting for the sources if the cache or the defaults had to be used, because nothing restarts.
+		const usesFallback = next.forCache === undefined;
+		if (config.once && usesFallback) this.#session?.close();
 		return true;
 	}
 
 	async #start(command: Command, variables: Variables): Promise<void> {
 		const { path, clock, logger } = this.#options;
 		const { compat, once } = this.#config;
-		const scope = compat ? "child" : once ? "descendants" : "tree";
+		// Stopping the child normally stops everything that it started. With -once, its daemons are left running.
+		const defaultScope = once ? "descendants" : "tree";
+		const scope = compat ? "child" : defaultScope;
 
 		const child = await startChild({ command, variables, path, scope, clock });
 		this.#child = child;
 		this.#counts.starts++;
 		logger.info(`started ${programName(command)}`, { pid: child.program.pid });
+
+		// If the child exits on its own, disco-env exits too, once a failed restart has been recorded for the others.
 		void child.ended.then(async (end) => {
 			if (this.#isRestarting || this.#exitCode !== undefined) return;
 			await this.#restarts.settling();
@@ -234,12 +250,14 @@ class ChildRunner implements Runner {
 			logger.info(`exiting because ${programName(command)} exited with ${end.signal ?? `status ${end.code}`}`);
 			this.#finish(exitCodeForChild(end, compat));
 		});
+
+		// disco-env may have been told to stop while the child was starting.
 		if (this.#exitCode !== undefined) await this.#stopChild(child, this.#exitCode);
 	}
 
 	/**
-	 * Applies changed variables to a running application when it is our turn. Returns false if there is nothing more to
-	 * do.
+	 * Waits for this process's turn, and then applies the changed variables to the running application. Returns false if
+	 * the update loop should stop.
 	 */
 	async #applyChange(child: Child | undefined): Promise<boolean> {
 		const variables = this.#variables;
@@ -250,10 +268,11 @@ class ChildRunner implements Runner {
 		try {
 			if (await this.#isShuttingDown(child)) return false;
 
-			// The change was reverted while other programs had their turn.
+			// There is nothing to do if the change was reverted while this process waited for its turn.
 			const next = this.#wanted();
 			if (!variables.differFrom(next)) return true;
 
+			// An aborted rollout is ignored after a configuration reload, and when a secret is about to expire.
 			if (!variables.isForced && (await turn.isAborted(next.version)) && !due.aborted) {
 				variables.refuse(next);
 				this.#options.logger.error(
@@ -263,6 +282,7 @@ class ChildRunner implements Runner {
 			}
 
 			const { onChange } = this.#config;
+			// After a configuration reload, a running child is restarted whatever `-on-change` says.
 			if (onChange.kind === "exec" && (child === undefined || !variables.isForced)) {
 				await this.#runChangeCommand(onChange.command, next, turn);
 				return true;
@@ -272,7 +292,8 @@ class ChildRunner implements Runner {
 			const config = this.#config;
 			const reason = variables.reasonFor(next);
 			const needsRestart = variables.isForced || onChange.kind === "restart";
-			if ((needsRestart && !this.#canStart(next, child)) || !(await this.#rewrite(next))) return true;
+			if (needsRestart && !this.#canStart(next, child)) return true;
+			if (!(await this.#rewrite(next))) return true;
 
 			if (needsRestart) {
 				if (!(await this.#stopForRestart(child, reason))) return false;
@@ -293,8 +314,8 @@ class ChildRunner implements Runner {
 	}
 
 	/**
-	 * Returns whether disco-env or its child is shutting down. A change must neither cut that short nor start a
-	 * replacement.
+	 * Returns whether disco-env or its child is shutting down. A change must neither interrupt the shutdown nor start a
+	 * replacement. Except in compat mode, this first gives a recently forwarded signal time to stop the child.
 	 */
 	async #isShuttingDown(child: Child | undefined): Promise<boolean> {
 		const program = child?.program;
@@ -304,7 +325,7 @@ class ChildRunner implements Runner {
 
 	/**
 	 * Returns whether the child can be started with these variables, and rejects them if not. Compat mode skips the
-	 * check, like envconsul.
+	 * check, because envconsul has none.
 	 */
 	#canStart(next: WantedVariables, running: Child | undefined): boolean {
 		const { command, compat } = this.#config;
@@ -332,10 +353,12 @@ class ChildRunner implements Runner {
 		const outcome = await this.#changeCommand
 			.apply({ line, next, config: this.#config, isSuperseded })
 			.catch((error: unknown) => {
+				// If no variables have ever been applied, there is nothing to fall back to, so the error is fatal.
 				if (variables.last === undefined) throw error;
 				this.#refuse(next, error);
 			});
 
+		// `outcome` is undefined if the change was rejected above.
 		if (this.#changeCommand.hasFailed && outcome !== undefined) variables.invalidate();
 		if (outcome === "applied") {
 			variables.apply(next);
@@ -349,11 +372,13 @@ class ChildRunner implements Runner {
 		}
 	}
 
+	/** Keeps the old variables in use after an error, reports the error, and schedules a retry. */
 	#refuse(next: WantedVariables, error: unknown): void {
 		const variables = this.#variables;
 		const wasForced = variables.isForced;
 		variables.refuse(next);
 
+		// Report the error only once, not on every retry.
 		if (this.#refusal.reasonFor(next.child) !== errorMessage(error)) {
 			this.#counts.refused++;
 			this.#options.logger.error(`${errorMessage(error)}; nothing was changed`);
@@ -368,7 +393,7 @@ class ChildRunner implements Runner {
 
 	/** Returns why the current variables could not be applied, if there was a failure. */
 	#problem(): string | undefined {
-		if (this.#changeCommand.hasFailed) return "the -on-change command has not succeeded; see the log of disco-env";
+		if (this.#changeCommand.hasFailed) return "the -on-change command has not succeeded; see disco-env's log";
 
 		const reason = this.#refusal.reasonFor(this.#wanted()?.child);
 		return reason && this.#options.secrets.redactor.redact(reason);
@@ -420,16 +445,27 @@ class ChildRunner implements Runner {
 
 	signal(signal: NodeJS.Signals): void {
 		const { killSignal, compat, command } = this.#config;
-		if (signal === killSignal) void this.#stop(exitCode.interrupted);
-		else if (this.#child === undefined || this.#isRestarting) {
-			// In compat mode, ignore the signal and keep waiting, like envconsul.
+		if (signal === killSignal) {
+			void this.#stop(exitCode.interrupted);
+			return;
+		}
+
+		// There is no child to forward the signal to, so exit if the signal asks for that. In compat mode, ignore it and
+		// keep waiting, like envconsul.
+		if (this.#child === undefined || this.#isRestarting) {
 			const isStop = terminatingSignals.has(signal) || mayMeanStop(signal, command?.killSignal);
 			if (!compat && isStop) void this.#stop(exitCode.interrupted);
-		} else if (compat && signal === command?.killSignal) void this.#stop(127);
-		else {
-			this.#isTerminating ||= signal === "SIGTERM" && !compat;
-			this.#child.program.forward(signal);
+			return;
 		}
+
+		// When envconsul receives the command's kill signal, it stops the command and exits with 127.
+		if (compat && signal === command?.killSignal) {
+			void this.#stop(127);
+			return;
+		}
+
+		this.#isTerminating ||= signal === "SIGTERM" && !compat;
+		this.#child.program.forward(signal);
 	}
 
 	reload(config: Config): void {
@@ -490,7 +526,7 @@ class ChildRunner implements Runner {
 		this.#session?.close();
 		this.#deadline.clear();
 		this.#refusal.clear();
-		// Release the lock first, because other programs are waiting for it.
+		// Release the restart lock before exiting, because other processes are waiting for it.
 		void Promise.all([this.#changeCommand.close(), this.#restarts.close()]).then(() => this.#resolveFinished(code));
 	}
 }
@@ -500,5 +536,6 @@ const terminatingSignals: ReadonlySet<NodeJS.Signals> = new Set(["SIGTERM", "SIG
 
 /** Returns the program's name without its arguments, which may contain secrets. */
 function programName(command: Command | undefined): string {
-	return command === undefined ? "" : commandInvocation(command).program || "sh";
+	if (command === undefined) return "";
+	return commandInvocation(command).program || "sh";
 }

@@ -13,11 +13,12 @@ import { type SourceWatcher, watchSources } from "./watch-sources.ts";
 export interface Session {
 	/**
 	 * Returns the responses, or undefined until every source has responded. With no sources it always returns undefined,
-	 * as in recordings of envconsul.
+	 * because envconsul never starts the command in that case.
 	 */
 	responses(): readonly SourceResponse[] | undefined;
 	/**
-	 * Returns whether a read has failed before all sources responded. The cache or the defaults may be used in that case.
+	 * Returns whether a read has failed and some sources have still not responded. The cache or the defaults may be used
+	 * in that case.
 	 */
 	isDegraded(): boolean;
 	/** Returns Vault's responses, or undefined until there is one for every secret. */
@@ -35,8 +36,9 @@ export function openSession(options: {
 	readonly random: Pick<Random, "next">;
 	readonly logger: Logger;
 	readonly secrets: ProcessSecrets;
-	/** Called when a secret was replaced, with the monotonic time at which the previous one stops working. */
+	/** Called when Vault has replaced a secret, with the monotonic time at which the previous one expires. */
 	readonly onReplaced: (previousEndMs: number) => void;
+	/** Returns whether the current variables differ from the applied ones. */
 	readonly needsUpdate: () => boolean;
 	/** Returns why the current variables could not be applied, if there was a failure. */
 	readonly problem: () => string | undefined;
@@ -47,11 +49,12 @@ export function openSession(options: {
 }): Session {
 	const { config } = options;
 
+	// A failed source is not fatal if the cache or the defaults can stand in for it.
 	const onFailure = (error: unknown) => {
 		try {
 			if (hasFailedRead && options.hasFallback()) return;
 		} catch {
-			// The original error is reported below.
+			// Ignore an error in computing the fallback, because the original error is reported below.
 		}
 		options.onFailure(error);
 	};
@@ -63,11 +66,14 @@ export function openSession(options: {
 		version: async () => (await import("../lib/version.ts")).version,
 		state: () => announcedState(config, responses, latest, options.problem()),
 	};
+
+	// Only a long-running disco-env announces its state to the agent, which shows it in the web UI.
+	const announcement = config.once || config.compat ? {} : { tool };
 	const client: Client = createClient({
 		...config.client,
 		quickReads: true,
 		onAllHidden: hiddenEntriesLog(options.logger),
-		...(config.once || config.compat ? {} : { tool }),
+		...announcement,
 	});
 
 	let hasFailedRead = false;
@@ -84,6 +90,7 @@ export function openSession(options: {
 		}
 	};
 
+	// Calls `onChange` once no change has arrived for the `-wait` period.
 	const quiescence = createQuiescence(config.once ? undefined : config.wait, options.clock, options.onChange);
 	const hasToken = Boolean(config.client.token ?? config.client.tokenFile);
 
@@ -93,6 +100,7 @@ export function openSession(options: {
 		scheduleUpdateIfNeeded();
 	};
 
+	// The first failure during startup makes the fallback available, so check whether the command can start now.
 	const onTrouble = () => {
 		if (hasFailedRead || allResponses() !== undefined) return;
 		hasFailedRead = true;

@@ -17,7 +17,10 @@ export const forwardedSignals = [
 	"SIGPWR",
 ] as const satisfies readonly NodeJS.Signals[];
 
-/** Parses a signal name such as `SIGTERM`, `sigterm` or `TERM`. Error: `SIGNAL_UNKNOWN`, with `what` in its message. */
+/**
+ * Parses a signal name such as `SIGTERM`, `sigterm` or `TERM`. Error: `SIGNAL_UNKNOWN`, whose message names the option
+ * or key `origin`.
+ */
 export function parseSignal(text: string, what: string): NodeJS.Signals {
 	const signal = tryParseSignal(text);
 	if (signal !== undefined) return signal;

@@ -14,7 +14,7 @@ export interface PrefixSource {
 	readonly namePrefix: string;
 	/** A template for the variable's name, in which `key` is available. */
 	readonly format?: string | undefined;
-	/** If the prefix cannot be read (no permission, unknown datacenter), treat it as empty. */
+	/** Whether the prefix counts as empty while it cannot be read (no permission, unknown datacenter). */
 	readonly optional?: boolean;
 }
 
@@ -28,7 +28,10 @@ export interface KeySource {
 	readonly name: string;
 }
 
-/** A service for which one healthy instance is exposed, using the variables that Kubernetes sets in its containers. */
+/**
+ * A `-service` source. One healthy instance is chosen, and its address is exposed in the "service link" variables that
+ * Kubernetes sets in its containers, such as `NAME_SERVICE_HOST`.
+ */
 export interface LinksSource {
 	readonly kind: "links";
 	readonly id: string;
@@ -37,13 +40,14 @@ export interface LinksSource {
 	readonly datacenter?: string | undefined;
 }
 
-/** A service whose instances become variables. */
+/** A `-service-query` source, which sets variables for all instances of a service, as envconsul does. */
 export interface ServiceSource {
 	readonly kind: "service";
 	readonly id: string;
 	readonly name: string;
 	readonly tag?: string | undefined;
 	readonly datacenter?: string | undefined;
+	/** The node by whose round-trip time the instances are sorted. */
 	readonly near?: string | undefined;
 	/** Templates for the variables' names, in which `service` and `key` are available. */
 	readonly formats: {
@@ -62,6 +66,7 @@ export interface SecretSource {
 	readonly request: SecretRequest;
 	/** Prepended to each variable name: empty, or the path followed by `_`. */
 	readonly namePrefix: string;
+	/** A template for the variable's name, in which `key` is available. */
 	readonly format?: string | undefined;
 	/** The keys to use, each with a template for its name. If undefined, all keys are used. */
 	readonly keys?: readonly { readonly name?: string; readonly format?: string }[] | undefined;
@@ -103,6 +108,7 @@ export function parseSecret(
 		request,
 		namePrefix: block.no_prefix === true ? "" : `${path.replace(/[^A-Za-z0-9_]/gu, "_")}_`,
 		format: block.format || undefined,
+		// As in envconsul, a format for the whole secret takes precedence over the `key` blocks.
 		keys: block.format ? undefined : block.key,
 	};
 }
@@ -118,7 +124,7 @@ export function parsePrefix(
 	options: {
 		readonly env: Readonly<Record<string, string | undefined>>;
 		readonly stringPrefix: boolean;
-		/** Prepend the path to the variable names. */
+		/** Whether to prepend the path to the variable names. */
 		readonly withPath: boolean;
 		readonly format?: string;
 		readonly optional?: boolean;
@@ -139,18 +145,20 @@ export function parsePrefix(
 
 	const match = /^\/?([^@]*)(?:@([\w.-]+))?$/.exec(expanded);
 	if (match === null) {
-		throw new DiscoError("PREFIX_INVALID", `prefix "${text}" is not a path or PATH@DATACENTER`);
+		throw new DiscoError("PREFIX_INVALID", `invalid prefix "${text}"; expected PATH or PATH@DATACENTER`);
 	}
 
-	const rawPath = match[1] ?? "";
-	const prefix = options.stringPrefix || rawPath === "" || rawPath.endsWith("/") ? rawPath : `${rawPath}/`;
+	const [, rawPath = "", datacenter] = match;
+	const needsSlash = !options.stringPrefix && rawPath !== "" && !rawPath.endsWith("/");
+	const prefix = needsSlash ? `${rawPath}/` : rawPath;
 	const path = options.stringPrefix ? rawPath : prefix.replace(/\/+$/, "");
+
 	return {
 		kind: "prefix",
-		id: `prefix ${prefix}@${match[2] ?? ""}`,
+		id: `prefix ${prefix}@${datacenter ?? ""}`,
 		prefix,
 		namePrefix: options.withPath ? `${path.replace(/[^A-Za-z0-9_]/gu, "_")}_` : "",
-		datacenter: match[2],
+		datacenter,
 		format: options.format,
 		...(options.optional === true ? { optional: true } : {}),
 	};
@@ -160,7 +168,10 @@ export function parsePrefix(
 export function parseMapping(text: string): KeySource {
 	const match = /^([^=\0\s]+)=\/?([^@]+)(?:@([\w.-]+))?$/.exec(text);
 	if (match === null) {
-		throw new DiscoError("CONFIG_MAP_INVALID", `map "${text}" is not NAME=KEY, such as DB_URL=service/api/db/url`);
+		throw new DiscoError(
+			"CONFIG_MAP_INVALID",
+			`invalid map "${text}"; expected NAME=KEY, such as DB_URL=service/api/db/url`,
+		);
 	}
 	const [, name = "", key = "", datacenter] = match;
 	return { kind: "key", id: `map ${name}`, name, key, datacenter };
@@ -186,7 +197,7 @@ export function parseServiceLinks(text: string): LinksSource {
 export function parseServiceQuery(text: string, formats: ServiceSource["formats"]): ServiceSource {
 	const match = /^(?:([\w=:.-]+)\.)?([\w-]+)(?:@([\w.-]+))?(?:~([\w.-]+))?$/.exec(text);
 	if (match === null) {
-		throw new DiscoError("SERVICE_QUERY_INVALID", `service query "${text}" is not [TAG.]NAME[@DATACENTER]`);
+		throw new DiscoError("SERVICE_QUERY_INVALID", `invalid service query "${text}"; expected [TAG.]NAME[@DATACENTER]`);
 	}
 
 	const [, tag, name = "", datacenter, near] = match;

@@ -3,7 +3,9 @@ import { stringBytesMax, totalBytes, totalBytesMax } from "../lib/process/limits
 import type { Value, Variables } from "./environment.ts";
 import type { Execution } from "./exec-arguments.ts";
 
-/** Room for the program's path and a script's interpreter, which the kernel stores too. */
+/**
+ * Space that is reserved for the program's path and a script's interpreter, which count toward the kernel's limit too.
+ */
 const reservedBytes = 4096;
 
 /** Checks that the system can pass each variable to a program. Error: `VARIABLE_UNUSABLE`. */
@@ -22,7 +24,8 @@ export function checkVariables(variables: Variables): void {
 
 /** Checks that the arguments and variables together fit within the system's limits. Error: `VARIABLE_UNUSABLE`. */
 export function checkSize({ file, args, env }: Execution, variables: Variables): void {
-	// Values that are not UTF-8 are passed in one argument.
+	// Values that are not valid UTF-8 are all passed in one shell script argument (see exec-arguments.ts), so the limit
+	// for a single argument applies to their sum.
 	const binary = [...variables].filter(([, value]) => typeof value !== "string");
 	if (binary.length > 0 && args.some((argument) => Buffer.byteLength(argument) >= stringBytesMax)) {
 		throw unusableError(
@@ -35,7 +38,7 @@ export function checkSize({ file, args, env }: Execution, variables: Variables):
 	const bytes = totalBytes([file, ...args, ...entries]) + reservedBytes;
 	const limit = totalBytesMax();
 	if (bytes > limit) {
-		const reason = `is the largest in an environment of ${bytes} bytes, but the limit for all variables is ${limit}`;
+		const reason = `is the largest variable in an environment that is too large (${bytes} bytes; the limit is ${limit})`;
 		throw unusableError(largestVariableName([...variables]), reason);
 	}
 }

@@ -12,7 +12,10 @@ import { type EnvStatus, envMetricFamilies } from "./metrics.ts";
 export async function startStatusServer(address: string, status: () => EnvStatus, logger: Logger): Promise<() => void> {
 	const parsed = tryParseListenAddress(address);
 	if (parsed === undefined)
-		throw new DiscoError("FLAG_VALUE_INVALID", `option -http: "${address}" is not PORT or HOST:PORT, such as 9099`);
+		throw new DiscoError(
+			"FLAG_VALUE_INVALID",
+			`option -http: invalid address "${address}"; expected PORT or HOST:PORT, such as 9099`,
+		);
 
 	const { host, port } = parsed;
 	const server = await serveStatus({

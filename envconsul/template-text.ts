@@ -17,19 +17,25 @@ const tokenPattern = /\s*(?:([A-Za-z_]\w*)|"((?:[^"\\]|\\.)*)"|`([^`]*)`|(\|))/y
  */
 export function fillTemplate(template: string, scope: TemplateScope): string {
 	const filled = template.replace(/\{\{-?([\s\S]*?)-?\}\}/g, (_, expression: string) => evaluate(expression, scope));
+	// Any "{{" that remains after removing the complete expressions is unclosed.
 	if (template.replace(/\{\{[\s\S]*?\}\}/g, "").includes("{{")) {
 		throw new DiscoError("TEMPLATE_INVALID", `template "${template}": "{{" has no matching "}}"`);
 	}
 	return filled;
 }
 
+/**
+ * Evaluates a pipeline. The first part of each step is a function or a value, and the other parts are its arguments.
+ */
 function evaluate(expression: string, scope: TemplateScope): string {
 	let piped: string | undefined;
 	for (const step of parseSteps(expression)) {
 		const [head, ...rest] = step;
 		if (head === undefined) throw templateError(expression, "an expression is empty");
 
-		const args = [...rest.map((part) => partValue(part, expression, scope)), ...(piped === undefined ? [] : [piped])];
+		const args = rest.map((part) => partValue(part, expression, scope));
+		if (piped !== undefined) args.push(piped);
+
 		const found = head.name === undefined ? undefined : lookup(head.name, expression, scope);
 		if (typeof found === "function") piped = found(...args);
 		else if (args.length > 0) throw templateError(expression, `${head.name ?? "a string"} does not accept an argument`);
@@ -39,6 +45,7 @@ function evaluate(expression: string, scope: TemplateScope): string {
 	return piped ?? "";
 }
 
+/** A token in an expression: either a `name` from the scope, or the `text` of a string literal. */
 interface Part {
 	readonly name?: string;
 	readonly text?: string;

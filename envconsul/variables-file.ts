@@ -7,6 +7,9 @@ import { PendingMark } from "../lib/node/pending-mark.ts";
 /** The file that `-file` specifies. All methods can fail with `FILE_NOT_WRITTEN`. */
 export class VariablesFile {
 	readonly path: string;
+	/**
+	 * A marker file next to the variables file. It exists while the `-on-change` command for a change has not succeeded.
+	 */
 	readonly mark: PendingMark;
 
 	constructor(path: string, logger: Logger) {
@@ -33,7 +36,10 @@ export class VariablesFile {
 		}
 	}
 
-	/** Writes the file. With `isPending`, it first sets the mark that records that a command still has to run. */
+	/**
+	 * Writes the file. With `isPending`, it first creates the marker that records that the `-on-change` command still has
+	 * to run.
+	 */
 	async write(content: Uint8Array, isPending = false): Promise<void> {
 		try {
 			const destination = resolveDestination(this.path);

@@ -17,26 +17,31 @@ export interface WantedVariables {
 	 * The variables to cache. Undefined if a source has not responded and the cache or the defaults are being used
 	 * instead.
 	 */
-	readonly sources: Variables | undefined;
+	readonly forCache: Variables | undefined;
 	/** Identifies the sources' responses (see `responsesVersion`). */
 	readonly version: string;
 }
 
 /**
- * Returns the wanted variables. Returns undefined until every source has responded, unless a source cannot be read and
+ * Returns the desired variables. Returns undefined until every source has responded, unless a source cannot be read and
  * the cache or the defaults can be used instead.
  */
 export type ComputeWanted = (session: Session | undefined, config: Config) => WantedVariables | undefined;
 
-/** Creates the function that computes the wanted variables. `own` is disco-env's own environment. */
+/**
+ * Creates the function that computes the desired variables. `inherited` is the environment that disco-env was started
+ * with.
+ */
 export function createComputeWanted(own: Variables, logger: Logger): ComputeWanted {
 	/** The cache file's contents, read only when needed and at most once per configuration. */
 	let cached: { readonly config: Config; readonly variables: Variables | undefined } | undefined;
+
+	// Returns the variables to use while a source cannot be read, or undefined if the command has to keep waiting.
 	const fallback = (session: Session, config: Config): Variables | undefined => {
 		if (cached?.config !== config) cached = { config, variables: loadCachedVariables(config, logger) };
 
 		const secrets = session.secretResponses();
-		// Defaults never replace a secret.
+		// If Vault has not responded, only a cache that includes the secrets can stand in. Defaults never replace a secret.
 		if (secrets === undefined) return config.cachesSecrets ? cached.variables : undefined;
 		if (cached.variables === undefined && config.defaults.size === 0) return undefined;
 		return new Map([...(cached.variables ?? []), ...environmentFrom(secrets, config.names)]);
@@ -60,28 +65,26 @@ export function createComputeWanted(own: Variables, logger: Logger): ComputeWant
 
 	return (session, config) => {
 		const responses = session?.responses();
-		const sources = responses && environmentFrom(responses, config.names);
-		const loaded = sources ?? (session?.isDegraded() === true ? fallback(session, config) : undefined);
+		const fromSources = responses && environmentFrom(responses, config.names);
+		const loaded = fromSources ?? (session?.isDegraded() === true ? fallback(session, config) : undefined);
 		if (loaded === undefined) return undefined;
 
 		const { pristine, filter } = config;
-		// Programs read the file on top of their environment, so with -keep-existing, existing variables must be left out
-		// of the file too.
+		// With -keep-existing, drop the variables that are already set. This applies to the file too, because a program
+		// that reads the file would otherwise override its existing values.
 		const variables = config.keepExisting && !pristine ? without(loaded, own) : loaded;
-		const withDefaults = (base: Variables) =>
+		const addLoadedTo = (base: Variables) =>
 			childEnvironment({ variables: [...base, ...variables], filter, globs: "go" });
-		const child = withDefaults(pristine ? config.defaults : new Map([...config.defaults, ...own]));
+		const child = addLoadedTo(pristine ? config.defaults : new Map([...config.defaults, ...own]));
+
+		// Secrets are left out of the cache unless -cache-secrets is set.
+		const cacheableResponses =
+			config.cachePath === undefined ? undefined : responses?.filter(({ source }) => isCached(source, config));
 
 		return {
 			child: config.compat ? child : withoutEquals(child),
-			forFile: withDefaults(config.defaults),
-			sources:
-				responses && config.cachePath !== undefined
-					? environmentFrom(
-							responses.filter(({ source }) => isCached(source, config)),
-							config.names,
-						)
-					: sources,
+			forFile: addLoadedTo(config.defaults),
+			forCache: cacheableResponses === undefined ? fromSources : environmentFrom(cacheableResponses, config.names),
 			version: responses === undefined ? "" : responsesVersion(responses),
 		};
 	};
@@ -106,10 +109,10 @@ function loadCachedVariables(config: Config, logger: Logger): Variables | undefi
 			cachePath,
 			sources.map(({ id }) => id),
 		);
-		if (variables !== undefined)
-			logger.warn(
-				`${config.cachesSecrets ? "the agent or Vault" : "the agent"} is not responding; using the variables in ${cachePath}`,
-			);
+		if (variables !== undefined) {
+			const unavailable = config.cachesSecrets ? "the agent or Vault" : "the agent";
+			logger.warn(`${unavailable} is not responding; using the variables in ${cachePath}`);
+		}
 		return variables;
 	} catch (error) {
 		logger.warn(errorMessage(error));

@@ -10,7 +10,10 @@ import type { SourceWatcher } from "./watch-sources.ts";
 interface Options {
 	readonly config: Pick<Config, "sources" | "cachesSecrets">;
 	readonly secrets: Pick<ProcessSecrets, "follow">;
-	/** `previousEndMs` is the monotonic time at which the previous secret expires, if it does. */
+	/**
+	 * Called with each new value of a secret. If it replaces a leased secret, `previousEndMs` is the monotonic time at
+	 * which that lease expires.
+	 */
 	readonly onResponse: (response: SecretResponse, previousEndMs: number | undefined) => void;
 	/** Called when Vault is not responding and the cache may have the secrets. */
 	readonly onTrouble: () => void;
@@ -37,17 +40,20 @@ function watchSecret(
 	let last: Secret | null | undefined;
 	let changes = 0;
 
-	// The cache covers for a Vault that is not responding, not for a missing permission or secret.
+	// The cache stands in for Vault only while Vault is not responding. It must not hide a missing permission or secret.
 	const reportTrouble = (error: DiscoError) => {
 		if (config.cachesSecrets && error.retryable) onTrouble();
 	};
 
 	const onValue = (value: unknown, previousEndMs: number | undefined) => {
 		const secret = value as Secret | null;
-		// Each program has its own leases, so count only changes to static secrets, which are the same for all programs.
-		if (last !== undefined && previousEndMs === undefined && !isDeepStrictEqual(last?.Data, secret?.Data)) changes++;
+		// The version must be the same in all disco-env processes, because rolling restarts compare it. Each process has
+		// its own leases, so only changes to static secrets are counted.
+		const isStatic = previousEndMs === undefined;
+		if (last !== undefined && isStatic && !isDeepStrictEqual(last?.Data, secret?.Data)) changes++;
 		last = secret;
 
+		// Prefer Vault's own version number, which only KV version 2 has.
 		const version = (secret && versionedData(secret)?.version) ?? changes;
 		onResponse({ kind: "secret", source, secret, version: JSON.stringify(version) }, previousEndMs);
 	};

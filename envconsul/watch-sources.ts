@@ -15,11 +15,11 @@ export interface SourceWatcher {
 }
 
 /**
- * Watches each of the agent's sources with blocking queries. `onResponse` is called with each source's first response,
- * and then with every response that has a new index.
+ * Watches each source that is read from the agent, using blocking queries. `onResponse` is called with each source's
+ * first response, and then with every response that has a new index.
  *
- * A daemon retries forever, whatever the error, and the child keeps its variables. With `once`, each source is read
- * once, and `onFailure` is called when the configured attempts are used up or a retry cannot help.
+ * Without `once`, reads are retried forever, whatever the error, and the child keeps its variables. With `once`, each
+ * source is read once, and `onFailure` is called when the configured attempts are used up or a retry cannot help.
  */
 export function watchSources(options: {
 	readonly client: Client;
@@ -48,19 +48,23 @@ export function watchSources(options: {
 			backoff: config.retry,
 			onError({ error, attempt, retryInMs }) {
 				if (isOptional(source) && !error.retryable) {
-					// Once the source has been read, its last keys stay in use until it can be read again.
+					// An optional source that has never been read counts as empty. If it has been read, its last keys stay in
+					// use.
 					if (!hasResponded) options.onResponse(source.id, { kind: "prefix", source, pairs: [] });
 					hasResponded = true;
 					if (config.once) return "stop";
 				}
 
 				const isDenied = error.code === "READ_DENIED";
-				// The cache and the defaults cover for an agent that is not responding, not for a missing permission.
+				// The cache and the defaults stand in for an agent that is not responding. They must not hide a missing
+				// permission.
 				if (!isDenied) options.onTrouble();
 				if (config.once && (attempt >= config.retry.attemptsMax || !error.retryable)) return "stop";
 
-				const level = isDenied && !isOptional(source) ? "error" : "warn";
-				logger[refusals.isNews(source.id, error) ? level : "debug"](`${error.message}; retrying`, {
+				// A denial that has already been logged is repeated only at the debug level.
+				const severity = isDenied && !isOptional(source) ? "error" : "warn";
+				const level = refusals.isNews(source.id, error) ? severity : "debug";
+				logger[level](`${error.message}; retrying`, {
 					source: source.id,
 					attempt,
 					in_ms: Math.round(retryInMs),
@@ -83,6 +87,7 @@ export function watchSources(options: {
 				response = { kind: "links", source: value.source, instance };
 			} else response = value;
 
+			// Warn when a required prefix turns out to be empty, because its path is probably misspelled.
 			if (response.kind === "prefix" && !isOptional(source) && !config.compat) {
 				// Keys that end in a slash are KV folders, which do not become variables.
 				const isEmpty = response.pairs.every(({ key }) => key.endsWith("/"));
@@ -99,8 +104,9 @@ export function watchSources(options: {
 	for (const source of config.sources) {
 		if (source.kind === "secret") continue;
 		watchSource(source).catch((error: DiscoError) => {
-			// This source was already treated as empty in `onError`.
-			if (!(isOptional(source) && !error.retryable)) options.onFailure(error);
+			// An optional source with a permanent error is not fatal, because `onError` has already treated it as empty.
+			const isIgnored = isOptional(source) && !error.retryable;
+			if (!isIgnored) options.onFailure(error);
 		});
 	}
 
@@ -165,7 +171,7 @@ async function readKey(client: Client, source: KeySource, query: Query): Promise
 	return { ...response, value: { kind: "key", source, pair: response.value && toPair(response.value) } };
 }
 
-/** The healthy instances of a service, from which one is chosen. */
+/** The healthy instances of a `-service` source. `watchSources` chooses one of them to build the source's response. */
 interface HealthyInstances {
 	readonly kind: "entries";
 	readonly source: LinksSource;

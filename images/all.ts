@@ -12,7 +12,10 @@ import { probeAgent, probeHaproxy } from "./health.ts";
 import { type Image, whenReady } from "./supervisor.ts";
 import { sharedVariables } from "./variables.ts";
 
-/** The owner name is fixed, so that a new container takes over whatever the previous one registered. */
+/**
+ * The name under which the registrator owns its services. It is fixed, so that a new container takes over whatever the
+ * previous one registered.
+ */
 const owner = "all-in-one";
 
 /**

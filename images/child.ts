@@ -17,13 +17,16 @@ export interface User {
 const agentPort = 8500;
 export const agentAddress = `127.0.0.1:${agentPort}`;
 
-/** These variables make the tools wait and report the problem to the agent instead of exiting. */
+/**
+ * Environment variables that make the registrator wait for Docker, and the balancer wait for its ports. They report the
+ * problem to the agent meanwhile, instead of exiting.
+ */
 export const waitingForDocker = { DISCO_REGISTRATOR_WAIT_FOR_DOCKER: "true" };
 export const waitingForPorts = { DISCO_BALANCER_WAIT_FOR_PORTS: "true" };
 
 /**
  * Node flags that reduce memory use. The Maglev compiler is disabled because it costs memory, and TurboFan still
- * optimizes hot functions. Sparkplug stays enabled, because it saves CPU time when idle.
+ * optimizes hot functions. The Sparkplug compiler stays enabled, because it reduces the CPU use of an idle program.
  */
 export const lowMemoryNodeFlags = ["--max-semi-space-size=1", "--v8-pool-size=1", "--no-maglev", ...safeExitFlags];
 
@@ -32,7 +35,7 @@ const stopTimeoutMs = 7_000;
 
 export interface ChildOptions {
 	readonly env: Environment;
-	/** The default is root. */
+	/** The user that runs the program (default: root). */
 	readonly user?: User;
 	readonly nodeOptions?: readonly string[];
 	readonly stdio?: StdioOptions;
@@ -44,10 +47,12 @@ export function startChild(
 	{ env, user, nodeOptions = [], stdio = ["ignore", "inherit", "inherit"] }: ChildOptions,
 ): ChildProcess {
 	const [command, script] = file?.endsWith(".sh") ? ["sh", file] : [process.execPath, `${file}.js`];
-	const launcher = user !== undefined && file === "disco" && mayUseLowPorts(args, env) ? lowPortsLauncher(user) : [];
+	const needsLowPorts = user !== undefined && file === "disco" && mayUseLowPorts(args, env);
+	const launcher = needsLowPorts ? lowPortsLauncher(user) : [];
 	const [program = "", ...words] = [...launcher, command, ...nodeOptions, `/opt/disco/${script}`, ...args];
 
 	return spawn(program, words, {
+		// The launcher must start as root, and switches to the user itself.
 		...(launcher.length === 0 && user),
 		stdio,
 		detached: true,
@@ -75,7 +80,10 @@ export function waitForExit(child: ChildProcess, stop: AbortSignal, requestExit:
 	});
 }
 
-/** Returns a program that runs in its own process. A handover stops it with SIGINT instead of SIGTERM. */
+/**
+ * Returns a program that runs in its own process. It is stopped with SIGTERM, or with SIGINT during a handover to
+ * another container, so that it can tell the two apart.
+ */
 export function childProgram(name: string, command: readonly string[], options: ChildOptions): Program {
 	return {
 		name,

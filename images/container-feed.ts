@@ -6,15 +6,18 @@ import type { FromBalancer, ToBalancer } from "../lib/process/edge-start.ts";
 import type { WantedEntry } from "../registrator/reconcile/types.ts";
 
 /**
- * Sends this machine's containers to the balancer over IPC, so that they arrive even when the disk is full. The
- * balancer requests the next list only after it has handled the previous one. That request confirms the list, and
- * ensures that no queue builds up if the balancer hangs.
+ * Sends the list of this machine's containers to the balancer. It uses IPC rather than a file, so that the list arrives
+ * even when the disk is full.
+ *
+ * The balancer requests the next list only after it has handled the previous one, so no queue builds up if it hangs.
+ * The feed emits `change` for each new list, and `confirmed` when such a request shows that the balancer has handled
+ * the latest one.
  */
 export class ContainerFeed extends EventEmitter<{ change: [LocalContainers]; confirmed: [] }> {
 	#containers: LocalContainers;
 	#isScheduled = false;
 
-	/** No container is trusted until the first update. */
+	/** The list starts out empty, so the balancer trusts no local container until the first update. */
 	constructor(node: string) {
 		super();
 		this.#containers = { node, services: [] };
@@ -36,7 +39,7 @@ export class ContainerFeed extends EventEmitter<{ change: [LocalContainers]; con
 		this.emit("change", containers);
 	}
 
-	/** Feeds a balancer until it exits. */
+	/** Sends the lists to a balancer as it requests them, until it exits. */
 	connect(balancer: ChildProcess, send: (message: ToBalancer) => void): void {
 		let sent: LocalContainers | undefined;
 		let isWaiting = false;
@@ -47,6 +50,7 @@ export class ContainerFeed extends EventEmitter<{ change: [LocalContainers]; con
 			send({ kind: "containers", containers: sent });
 		};
 
+		// Run before the other listeners, so that their work does not delay the balancer.
 		this.prependListener("change", offer);
 		balancer.once("exit", () => this.off("change", offer));
 		balancer.on("message", ({ kind }: FromBalancer) => {
@@ -62,11 +66,20 @@ export class ContainerFeed extends EventEmitter<{ change: [LocalContainers]; con
 export function toContainerService({ service, drainingUntilMs }: WantedEntry): ContainerService {
 	const { id, name, meta, tags, tagOverride, health, check } = service;
 	const { address, port } = service.local ?? service;
-	const status = health?.status === "critical" ? "critical" : drainingUntilMs === undefined ? "passing" : "maintenance";
-	const isStarting = health?.output.startsWith("starting") === true && drainingUntilMs === undefined;
+
+	const isDraining = drainingUntilMs !== undefined;
+	const statusIfHealthy = isDraining ? "maintenance" : "passing";
+	const status = health?.status === "critical" ? "critical" : statusIfHealthy;
+	const isStarting = health?.output.startsWith("starting") === true && !isDraining;
 
 	return {
-		...{ id, name, address, port, meta, status },
+		id,
+		name,
+		address,
+		port,
+		meta,
+		status,
+		// With tag override, the tags in the catalog may have been changed, so the container's own tags do not apply.
 		...(tagOverride ? {} : { tags }),
 		...(check && { hasCheck: true }),
 		...(isStarting && { isStarting }),

@@ -3,8 +3,8 @@ import type { LocalContainers } from "../lib/catalog/container-instances.ts";
 import { errorMessage } from "../lib/errors.ts";
 
 /**
- * Returns a function that saves the containers for `disco routes`. No route depends on this file, so it is written
- * without fsync.
+ * Returns a function that saves the list of containers to a file, which `disco routes` reads. Routing does not depend
+ * on this file, so it is written without fsync. Of several consecutive failures, only the first is logged.
  */
 export function containersFileWriter(path: string, log: (line: string) => void): (containers: LocalContainers) => void {
 	let isFailing = false;

@@ -6,13 +6,14 @@ import { agentAddress } from "./child.ts";
 export const agentDir = "/data/agent";
 /**
  * Returns the path of a file that `disco cluster init` and `join` write (docs/operate/secure-a-cluster.md). They write
- * the identity last.
+ * the identity last, so once it exists, the other files do too.
  */
 export const clusterFile = (name: string) => `${agentDir}/cluster/${name}`;
 const identityFile = clusterFile("identity.json");
 
 const timeoutMs = 3_000;
 
+/** Returns whether the agent has created or joined a cluster with this volume. */
 export function hasIdentity(): boolean {
 	return existsSync(identityFile);
 }
@@ -53,7 +54,7 @@ async function queryAgent<Result>(
 	try {
 		return await call(client, AbortSignal.timeout(timeoutMs));
 	} catch (error) {
-		// The agent logs why it is not ready.
+		// The error need not be logged here, because the agent itself logs why it is not ready.
 		if (isClientError(error)) return undefined;
 		throw error;
 	} finally {

@@ -24,11 +24,14 @@ export const balancerDir = "/data/balancer";
 interface Settings {
 	readonly env: Environment;
 	readonly level: LogLevel;
+	/** Returns the situation in which the balancer would start now: fresh, resuming, or upgrading. */
 	readonly start: () => Promise<EdgeStart>;
 	readonly haproxies: HaproxyProcesses;
+	/** Supplies the list of local containers to the balancer. */
 	readonly containers: ContainerFeed;
+	/** Keeps HAProxy from sending requests to stopped containers while the balancer is down or busy. */
 	readonly fence: Fence;
-	/** Called when the new HAProxy is listening. Resolves once no other HAProxy is. */
+	/** Called when the new HAProxy is listening. Resolves once all previous HAProxy processes have stopped listening. */
 	readonly onListening: () => Promise<void>;
 	readonly log: (line: string) => void;
 }
@@ -39,7 +42,7 @@ export function balancerCommand(dir: string): readonly string[] {
 	if (!existsSync(token) || !existsSync(key)) {
 		throw new DiscoError(
 			"EDGE_NOT_ADMITTED",
-			"this machine got no token for its balancer; join again with an empty volume and a token created without -no-balancer. The cluster must come from disco-edge init, and all its servers must be newer than 0.2.0",
+			"this machine did not receive a token for its balancer; join again with an empty volume and a join token that was created without -no-balancer. The cluster must have been created with disco-edge init, and all its servers must be newer than 0.2.0",
 		);
 	}
 
@@ -47,13 +50,14 @@ export function balancerCommand(dir: string): readonly string[] {
 }
 
 /**
- * Returns disco-edge's balancer. Its HAProxy is a child of this process, so it keeps serving no matter how the balancer
- * exits.
+ * Returns disco-edge's balancer. The balancer asks this process over IPC to start HAProxy. HAProxy is therefore not the
+ * balancer's child, and keeps serving no matter how the balancer exits.
  */
 export function edgeBalancer(settings: Settings): Program {
 	return { name: "balancer", run: (stop) => run(settings, stop) };
 }
 
+/** Runs the balancer once, and resolves with the reason why it exited. */
 async function run(settings: Settings, stop: AbortSignal): Promise<string> {
 	const { haproxies, containers, fence, log } = settings;
 	const start = await settings.start();
@@ -87,11 +91,12 @@ async function run(settings: Settings, stop: AbortSignal): Promise<string> {
 	let hasRoutes = false;
 	containers.connect(child, send);
 	child.on("message", (message: FromBalancer) => {
-		if (message.kind === "start-haproxy" && !stop.aborted)
+		if (message.kind === "start-haproxy" && !stop.aborted) {
 			starting = startHaproxy(message.command, message.ports).catch((error: unknown) => kill(errorMessage(error)));
-		if (message.kind !== "routes") return;
-		for (const line of formatRoutesLog(message.lines, !hasRoutes)) log(line);
-		hasRoutes = true;
+		} else if (message.kind === "routes") {
+			for (const line of formatRoutesLog(message.lines, !hasRoutes)) log(line);
+			hasRoutes = true;
+		}
 	});
 
 	const askToExit = () => send({ kind: "exit", reason: stop.reason === handoverReason ? "release" : "stop" });
@@ -107,8 +112,8 @@ async function run(settings: Settings, stop: AbortSignal): Promise<string> {
 }
 
 /**
- * Starts the balancer as root, because it has to test ports 80 and 443. Its options cannot change, so it has no reload
- * signal.
+ * Starts the balancer as root, because it has to check whether ports 80 and 443 are free. Its options cannot change, so
+ * it has no reload signal.
  */
 function startBalancer({ env, level }: Settings, start: EdgeStart): ChildProcess {
 	return startChild([...balancerCommand(balancerDir), "-reload-signal="], {

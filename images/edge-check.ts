@@ -12,8 +12,9 @@ import { checkDroppedVariables } from "./handover/dropped-variables.ts";
 const timeoutMs = 30_000;
 
 /**
- * Validates a new container's options while the old container is still serving. It writes only to `scratch`, and the
- * programs print their own error messages. Errors: `OPTION_INVALID`, `DOCKER_UNREACHABLE`.
+ * Validates a new container's options while the old container (`previousId`) is still serving. It writes only to
+ * `scratchDir`, and the programs that it runs print their own error messages. Errors: `OPTION_INVALID`,
+ * `DOCKER_UNREACHABLE`.
  */
 export async function checkEdge(
 	{ given, env, agentCommand, agentEnv }: EdgeSettings,
@@ -21,7 +22,9 @@ export async function checkEdge(
 	previousId: string | undefined,
 	log: (line: string) => void,
 ): Promise<void> {
-	const address = dockerAddress(env, { exists: existsSync, readText: (path) => readFileSync(path, "utf8") }, false);
+	const files = { exists: existsSync, readText: (path: string) => readFileSync(path, "utf8") };
+	const isCompatMode = false;
+	const address = dockerAddress(env, files, isCompatMode);
 	const docker = await connectDocker(address, { logger: silentLogger });
 	await docker.ping();
 
@@ -30,7 +33,8 @@ export async function checkEdge(
 	if (dropped.length > 0)
 		log(`warning: this container is missing variables that the previous one had: ${dropped.join(", ")}`);
 
-	// Without an identity the old container is not serving anything, and -prepare would create an identity.
+	// If the agent has no identity yet, the old container is not serving anything that needs protecting. Skip the
+	// remaining checks, because `-prepare` would create an identity.
 	if (!hasIdentity()) return;
 
 	mkdirSync(scratch, { recursive: true, mode: 0o700 });
@@ -39,6 +43,7 @@ export async function checkEdge(
 		const hasRoutes = existsSync(saved);
 		if (hasRoutes) copyFileSync(saved, `${scratch}/routes.json`);
 
+		// With saved routes, the balancer renders its configuration once. Without them, it can only parse its options.
 		const dryRunArgs = ["-dry", hasRoutes ? "-once" : "-parse-only", "-log-level=error"];
 		const problems = await Promise.all([
 			runCheck("agent", [...agentCommand, "-prepare"], { env: agentEnv, user: lookUpUser("disco") }),

@@ -21,22 +21,26 @@ import { handoverReason, type Probe, supervise, waitFor } from "./supervisor.ts"
 
 const dir = "/data/handover";
 /**
- * The Dockerfile passes the same path to the health check. Each container has its own /dev, which is writable even with
- * --read-only.
+ * The socket for Docker's health check; the Dockerfile uses the same path. It is in /dev because each container has its
+ * own /dev, which is writable even with --read-only.
  */
 const healthSocket = "/dev/disco-health.sock";
-/** A new container gives up if its HAProxy is not listening after this time. */
+/** A new container abandons the upgrade if its HAProxy is not listening after this time. */
 const trialMs = 60_000;
 /**
- * Maximum wait for requests to finish before a restart. The ports are closed meanwhile, and no `docker stop -t` limits
- * the wait.
+ * Maximum wait for requests to finish when the container restarts itself. It is short because the ports are closed
+ * meanwhile, and because Docker enforces no timeout in this case.
  */
 const restartTimeoutMs = 5_000;
 const lockPollMs = 200;
 
+/** The health probes of a container that is waiting for its turn. They always report a problem. */
 const waitingProbes: readonly Probe[] = [async () => "another container is still serving from this volume"];
 
-/** Process 1 of disco-edge: runs the programs whenever it is this container's turn. */
+/**
+ * Process 1 of disco-edge. During an upgrade, two containers share one volume and take turns (handover/turns.ts). This
+ * class runs the programs whenever it is this container's turn.
+ */
 export class EdgeContainer {
 	readonly #args: readonly string[];
 	readonly #env: Environment;
@@ -73,6 +77,7 @@ export class EdgeContainer {
 			stop: AbortSignal.any([stop, this.#restart.signal]),
 		});
 
+		// A container that has been replaced is idle, and reports itself as healthy.
 		serveHealth(healthSocket, () => (turns.isIdle ? [] : this.#probes), this.#log);
 		await turns.run().finally(() => this.#haproxies.drain());
 	}
@@ -81,6 +86,7 @@ export class EdgeContainer {
 		await checkEdge(edgeSettings(this.#args, this.#env), `${dir}/check-${this.#id}`, previous, this.#log);
 	}
 
+	/** Runs the programs until the turn ends. Fails with `HANDOVER_FAILED` if an upgrade does not succeed. */
 	async #serve(turn: Turn): Promise<void> {
 		const log = this.#log;
 		await this.#awaitOlderRelease(turn.stop);
@@ -92,12 +98,14 @@ export class EdgeContainer {
 
 		let hasListened = false;
 		const start = async (): Promise<EdgeStart> => {
-			if (!(this.#haproxies.isListening || (await accepts({ path: haproxySocket })))) return "fresh";
+			const isHaproxyServing = this.#haproxies.isListening || (await accepts({ path: haproxySocket }));
+			if (!isHaproxyServing) return "fresh";
 			return turn.isTrial && !hasListened ? "upgrade" : "resume";
 		};
 
 		const failures = new Map<string, string>();
-		// Store the mode only when taking charge, because the old container needs the previous mode if this one fails.
+		// Called once this container is responsible for serving: immediately, or in an upgrade when its HAProxy is
+		// listening. The mode is not stored earlier, because the old container needs the previous mode if this one fails.
 		const takeCharge = () => {
 			this.#probes = [exitedProgramsProbe(failures), probeAgent, () => probeHaproxy(haproxySocket)];
 			return storeMode(settings.mode);
@@ -110,13 +118,13 @@ export class EdgeContainer {
 		};
 
 		if ((await start()) !== "upgrade") await takeCharge();
-		// After a reboot, the agent must not use check statuses from before the reboot.
+		// On a fresh start, such as after a reboot, the saved check statuses are outdated, so the agent must not use them.
 		if ((await start()) === "fresh") rmSync(`${agentDir}/${handedChecksFile}`, { force: true });
 
 		const fence = new Fence({
 			clock: nodeClock,
 			isCluster: settings.mode !== "single",
-			ask: (command, timeoutMs) => nodeHaproxyClient.ask({ path: haproxySocket }, command, timeoutMs),
+			sendCommand: (command, timeoutMs) => nodeHaproxyClient.ask({ path: haproxySocket }, command, timeoutMs),
 			stopServing: () => this.#stopUnattendedHaproxy(),
 			log,
 		});
@@ -129,6 +137,7 @@ export class EdgeContainer {
 		const stop = AbortSignal.any([turn.stop, giveUp.signal]);
 		const ended = supervise(programs, { clock: nodeClock, log, stop, failures });
 		const failure = await watchUpgrade(start, failures, stop);
+		// Stop the programs as in a handover, without deregistering anything, because the old container resumes.
 		if (failure !== undefined) giveUp.abort(handoverReason);
 
 		await ended;
@@ -145,6 +154,7 @@ export class EdgeContainer {
 		this.#restart.abort();
 	}
 
+	/** Closes the ports of an HAProxy that has been running without a balancer for too long. */
 	async #stopUnattendedHaproxy(): Promise<void> {
 		if (!this.#haproxies.isListening) return;
 		this.#log("closing the ports until the balancer runs again, because HAProxy's routes may be out of date");
@@ -152,8 +162,8 @@ export class EdgeContainer {
 	}
 
 	/**
-	 * Waits until no older release is using the volume. Releases up to 0.3.0 do not take turns, but their agent locks its
-	 * directory.
+	 * Waits until no older release is using the volume. Releases up to 0.3.0 do not take part in handovers, but their
+	 * agent locks its directory, so this polls that lock.
 	 */
 	async #awaitOlderRelease(stop: AbortSignal): Promise<void> {
 		for (let attempt = 0; existsSync(agentDir) && !stop.aborted; attempt++) {
@@ -164,7 +174,8 @@ export class EdgeContainer {
 			const isRunning = lock === undefined && existsSync(`${agentDir}/lock`) && (await isAgentListening());
 			if (lock !== "taken" && !isRunning) return;
 
-			// The agent of a killed container may outlive its process 1 for a moment.
+			// The agent of a killed container may outlive its process 1 for a moment, so poll a few times before concluding
+			// that an older release is running.
 			if (attempt === 3) {
 				await this.#check();
 				this.#log(
@@ -177,8 +188,8 @@ export class EdgeContainer {
 }
 
 /**
- * Waits for an upgrade to finish. Resolves with the reason to give up, or with undefined once the old container has
- * stopped serving.
+ * Waits for an upgrade to finish. Resolves with the reason why it failed, or with undefined if it succeeded, was
+ * stopped, or no upgrade is in progress.
  */
 async function watchUpgrade(
 	start: () => Promise<EdgeStart>,
@@ -187,6 +198,7 @@ async function watchUpgrade(
 ): Promise<string | undefined> {
 	const endMs = nodeClock.monotonicMs() + trialMs;
 
+	// Returns undefined while the upgrade is still in progress.
 	const outcome = async () => {
 		if ((await start()) !== "upgrade") return { failure: undefined };
 		const name = ["agent", "balancer"].find((each) => failures.has(each));

@@ -11,9 +11,13 @@ export function edgeLogLevel(env: Environment): LogLevel {
 	const text = env["DISCO_LOG_LEVEL"]?.trim() || "warn";
 	const level = parseLogLevel(text);
 	if (level !== undefined) return level;
-	throw new DiscoError("OPTION_INVALID", `DISCO_LOG_LEVEL: "${text}" is not one of ${logLevels.join(", ")}`);
+	throw new DiscoError(
+		"OPTION_INVALID",
+		`DISCO_LOG_LEVEL: invalid level "${text}"; expected one of ${logLevels.join(", ")}`,
+	);
 }
 
+/** Returns whether routine messages should be left out at this log level. */
 export function isQuiet(level: LogLevel): boolean {
 	return level === "warn" || level === "error";
 }
@@ -26,8 +30,8 @@ const routineLines = [
 ];
 
 /**
- * Copies HAProxy's log, omitting the routine lines of a start, change, reload or stop. HAProxy's own -q option would
- * hide errors too.
+ * Copies HAProxy's log to standard error, omitting the routine lines of a start, change, reload or stop. HAProxy's own
+ * -q option is not used, because it would hide errors too.
  */
 export function copyUnlessRoutine(input: Readable | null): void {
 	if (input === null) return;

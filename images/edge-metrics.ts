@@ -7,20 +7,24 @@ import { metricsSocket, readMetrics } from "../lib/metrics/socket.ts";
 import { plainPage, serveStatus } from "../lib/tools/status-server.ts";
 
 export const edgeMetrics = {
-	disco_edge_program_up: { type: "gauge", help: "1 when the page includes this program's metrics." },
+	disco_edge_program_up: {
+		type: "gauge",
+		help: "1 if the metrics of this disco-edge program could be read, otherwise 0.",
+	},
 } as const satisfies MetricTable;
 
+/** The name of each program's metrics socket, by the value of its `program` label. */
 const programs = { agent: "disco", registrator: "disco-registrator", balancer: "disco-template" };
 
 interface Settings {
 	readonly host: string;
 	readonly port: number;
-	/** The path prefix of this container's sockets. */
+	/** The path prefix of the Unix sockets on which this container's programs serve their metrics. */
 	readonly prefix: string;
 	readonly log: (line: string) => void;
 }
 
-/** Serves the metrics of the three programs on one page until `stop` is aborted. */
+/** Serves the combined metrics of the agent, the registrator and the balancer until `stop` is aborted. */
 export async function serveMetrics({ host, port, prefix, log }: Settings, stop: AbortSignal): Promise<string> {
 	let reading: Promise<readonly MetricFamily[]> | undefined;
 	// Concurrent requests share one read.
@@ -49,7 +53,10 @@ export async function serveMetrics({ host, port, prefix, log }: Settings, stop: 
 	return "stopped";
 }
 
-/** Reads and merges the metrics of all programs. Process metrics get a `program` label. */
+/**
+ * Reads and merges the metrics of all programs. They all report the same process metrics (CPU, memory and so on), so
+ * those get a `program` label to tell them apart.
+ */
 async function readAll(prefix: string): Promise<readonly MetricFamily[]> {
 	const results = await Promise.allSettled(
 		Object.values(programs).map((name) => readMetrics(metricsSocket(prefix, name))),

@@ -10,14 +10,16 @@ import { quoteShort } from "../lib/text/index.ts";
 import { type Environment, lookUpUser } from "./child.ts";
 import type { Program } from "./supervisor.ts";
 
+/** Exists while the web UI's route may be registered, so that the route is removed after `DISCO_UI` is unset. */
 const uiFile = "/data/edge-ui";
 const socketsDir = "/data/metrics";
+/** The maximum length of a service's metadata value, in which the allowlist is stored. */
 const metaLengthMax = 512;
 const clusterPorts = [8300, 8301, 8302, 8303, 8500, 8600];
 
 /** What `DISCO_NOTIFY`, `DISCO_UI` and `DISCO_METRICS` add to disco-edge. */
 interface Monitoring {
-	/** The environment for all programs. It omits `DISCO_NOTIFY`, which only the agent may see. */
+	/** The environment for all programs. It omits `DISCO_NOTIFY`, which can contain secrets that only the agent needs. */
 	readonly env: Environment;
 	readonly agentEnv: Environment;
 	readonly agentArgs: readonly string[];
@@ -28,18 +30,20 @@ interface Monitoring {
 /** Parses and validates the monitoring variables, without side effects. Errors: `OPTION_INVALID`, `CONFIG_INVALID`. */
 export function edgeMonitoring(containerEnv: Environment): Monitoring {
 	const { DISCO_NOTIFY, ...env } = containerEnv;
+	// Only validate the receivers here. The agent parses them again.
 	parseReceivers(DISCO_NOTIFY);
 	const ui = parseUiAddress(env["DISCO_UI"]);
 	const allowed = allowedClients(env["DISCO_UI_ALLOW"]);
 	const metrics = metricsAddress(env);
 
+	// The service metadata that defines the web UI's route. The header marks its requests as coming from outside.
 	const meta = ui && {
 		route: routeAddressText(ui),
 		route_allow: allowed,
 		[`route_request_header_${outsideHeader.replaceAll("-", "_")}`]: "1",
 	};
 
-	// The prefix is unique, because two containers share the volume during an upgrade.
+	// Each container uses its own socket prefix, because two containers share the volume during an upgrade.
 	const prefix = `${socketsDir}/${Date.now()}-`;
 
 	return {
@@ -69,8 +73,8 @@ export function edgeMonitoring(containerEnv: Environment): Monitoring {
 }
 
 /**
- * Creates the sockets directory with the sticky bit, so that the agent can create its own socket but cannot replace
- * root's.
+ * Creates the directory for the metrics sockets. The sticky bit lets the unprivileged agent create its own socket, but
+ * not replace the sockets of the programs that run as root.
  */
 function createSocketsDir(): void {
 	mkdirSync(socketsDir, { recursive: true, mode: 0o700 });
@@ -78,12 +82,13 @@ function createSocketsDir(): void {
 	chmodSync(socketsDir, 0o1770);
 }
 
+/** Validates `DISCO_UI_ALLOW` and returns it as a comma-separated list. The default is `lan`. */
 function allowedClients(text = ""): string {
 	const names: readonly string[] = text.match(/[^\s,]+/g) ?? ["lan"];
 	const invalidName = names.find((name) => !namedNetworks.has(name.toLowerCase()) && parseNetwork(name) === undefined);
 	if (invalidName !== undefined)
 		throw optionError(
-			`DISCO_UI_ALLOW: ${quoteShort(invalidName)} is not an IP address, a network such as 10.0.0.0/8, or one of lan, cloudflare and tailscale`,
+			`DISCO_UI_ALLOW: invalid value ${quoteShort(invalidName)}; expected an IP address, a network such as 10.0.0.0/8, lan, cloudflare or tailscale`,
 		);
 
 	if (names.join().length > metaLengthMax)
@@ -96,7 +101,7 @@ function metricsAddress(env: Environment): ReturnType<typeof tryParseListenAddre
 	if (text === "") return undefined;
 
 	const address = tryParseListenAddress(text.replace(/^localhost:/, ""));
-	// A user who sets "1" means "on", not port 1.
+	// Reject port 1, because a user who sets DISCO_METRICS=1 means "on" and has to be told to specify an address.
 	if (address === undefined || address.port <= 1 || isIP(address.host) === 0)
 		throw optionError(`DISCO_METRICS: ${quoteShort(text)} is not an IP address with a port, such as 127.0.0.1:9480`);
 

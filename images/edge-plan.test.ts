@@ -25,7 +25,7 @@ test.each<[string, EdgeMode | undefined, string]>([
 test("refuses what would cut a machine off, or expose it", () => {
 	expect(() => plan("join disco-join-1-x", "single")).toThrow("join with an empty volume");
 	expect(() => plan("disco-join-1-x")).toThrow(/^put join before the token$/);
-	expect(() => plan("int")).toThrow('"int" is neither init nor join');
+	expect(() => plan("int")).toThrow('unknown command "int"; expected init or join');
 });
 
 test("uses the only public address of a machine without a private one", () => {

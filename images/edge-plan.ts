@@ -2,9 +2,10 @@ import { isIPv4 } from "node:net";
 import { DiscoError } from "../lib/errors.ts";
 import { type Interfaces, isPublicAddress, machineAddresses, privateAddresses } from "../lib/net/machine-addresses.ts";
 
-/** Whether disco-edge runs alone, has created a cluster, or has joined one. */
+/** Whether disco-edge runs alone (`single`), has created a cluster (`init`), or has joined one (`join`). */
 export type EdgeMode = "single" | "init" | "join";
 
+/** How to start the agent. */
 export interface EdgePlan {
 	readonly mode: EdgeMode;
 	/** Arguments for `disco`, without the data directory. */
@@ -35,12 +36,15 @@ export function edgePlan(
 	interfaces: Interfaces,
 	lastAddress?: string,
 ): EdgePlan {
-	// Users paste the whole line that `disco cluster token create` prints.
+	// Users paste the whole `disco cluster join ...` line that `disco cluster token create` prints, so drop a leading
+	// `disco` and `cluster`.
 	const words = args.slice(args[0] === "disco" ? 1 : 0).filter((word, at) => at > 0 || word !== "cluster");
 	const [first = "-"] = words;
 	if (first !== "init" && first !== "join" && !first.startsWith("-")) {
 		throw usageError(
-			first.startsWith("disco-join-") ? "put join before the token" : `"${first}" is neither init nor join`,
+			first.startsWith("disco-join-")
+				? "put join before the token"
+				: `unknown command "${first}"; expected init or join`,
 		);
 	}
 
@@ -51,8 +55,10 @@ export function edgePlan(
 		);
 	}
 
-	// A member stays a member even without `join`, because it would otherwise be cut off from its cluster.
-	const mode = previous === "join" ? previous : (command ?? previous ?? "single");
+	// A volume keeps its previous mode if no command is given. One that has joined a cluster keeps it even with `init`,
+	// because the machine would otherwise be cut off from its cluster.
+	const requestedMode = command ?? previous ?? "single";
+	const mode = previous === "join" ? previous : requestedMode;
 	const joinToken = words.find((word) => word.startsWith("disco-join-"));
 	const options = words.slice(command === undefined ? 0 : 1).filter((word) => word !== joinToken);
 
@@ -63,12 +69,13 @@ export function edgePlan(
 }
 
 /**
- * Returns whether the agent will use the address `last` again. Behind NAT no interface has that address, and it appears
- * only in `-advertise`.
+ * Returns whether the agent will use its previous address `last` again: either an interface still has it, or it is
+ * passed with `-advertise`. The latter is the case behind NAT, where no interface has the address.
  */
 export function keepsAddress(last: string, agentArgs: readonly string[], interfaces: Interfaces): boolean {
 	const [, advertised] = /(?:^| )--?advertise[= ](\S+)/.exec(agentArgs.join(" ")) ?? [];
-	return last === advertised || Object.values(interfaces).some((all) => all?.some(({ address }) => address === last));
+	const isOnInterface = Object.values(interfaces).some((all) => all?.some(({ address }) => address === last));
+	return last === advertised || isOnInterface;
 }
 
 /**
@@ -84,19 +91,20 @@ function clusterAddress(interfaces: Interfaces, last: string | undefined): strin
 
 	const advice =
 		"add -bind=ADDRESS with the address at which the other machines reach it, or -advertise=ADDRESS if it is behind NAT";
-	// The private network may come up later than Docker.
+	// The machine had a private address before, and that network may just be starting later than Docker. Fail instead of
+	// switching to a public address.
 	if (last !== undefined && !isPublicAddress(last))
 		throw usageError(`this machine has no private address, but has used ${last} before; ${advice}`);
 
-	// A Tailscale address counts as a choice too, because the user probably wants that one.
+	// Use a public address only if it is the sole candidate. A Tailscale address is neither private nor public, but
+	// counts as a candidate, because the user probably wants that one and should be asked to choose.
 	const ipv4 = all.filter((address) => isIPv4(address) && !/^(127|169\.254)\./.test(address));
 	const choices = ipv4.length > 0 ? ipv4 : all.filter(isPublicAddress);
 	const [only = ""] = choices;
 	if (choices.length === 1 && isPublicAddress(only)) return only;
 
-	throw usageError(
-		`this machine has no private address, and ${choices.length > 0 ? `could use ${choices.join(" or ")}` : "no public one"}; ${advice}`,
-	);
+	const alternatives = choices.length > 0 ? `, but could use ${choices.join(" or ")}` : " and no public one";
+	throw usageError(`this machine has no private address${alternatives}; ${advice}`);
 }
 
 function usageError(message: string): DiscoError {

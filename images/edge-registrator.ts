@@ -24,9 +24,12 @@ const tokenFile = clusterFile("registrator.token");
 const withdrawTimeoutMs = 3_000;
 
 interface Settings {
+	/** Whether disco-edge runs on a single machine rather than in a cluster. */
 	readonly isSingle: boolean;
 	readonly agentCommand: readonly string[];
+	/** The other proxies whose labels are translated (`DISCO_LABELS`). */
 	readonly labels: string;
+	/** The log level. */
 	readonly level: string;
 	readonly env: Environment;
 	readonly containers: ContainerFeed;
@@ -44,6 +47,7 @@ export function edgeRegistrator(settings: Settings): Program {
 	return whenReady({ name: "registrator", run: (stop) => run(settings, stop) }, async () => hasIdentity(), nodeClock);
 }
 
+/** Runs the registrator once, and resolves with the reason why it stopped. */
 async function run(
 	{ isSingle, agentCommand, labels, level, env, containers, selfRestart, onListed, log }: Settings,
 	stop: AbortSignal,
@@ -52,10 +56,13 @@ async function run(
 	const ended = new AbortController();
 	const signal = AbortSignal.any([stop, ended.signal]);
 
+	// Start with the stored address if it is still valid, so that Docker can be watched before the agent is ready.
 	const agentAddressReady = waitFor(ownAddress, nodeClock, signal);
 	const address = isSingle ? "127.0.0.1" : (storedAddress(agentCommand) ?? (await agentAddressReady));
 	if (address === undefined) return "stopped";
 
+	// The registry is ready once the agent reports its address. If that differs from the stored address that we started
+	// with, stop, so that the supervisor restarts the registrator with the right one.
 	const registryReady = agentAddressReady.then(async (current) => {
 		if (isSingle || current === undefined) return;
 		if (current !== address) ended.abort(`the agent's address is now ${current}`);
@@ -101,10 +108,12 @@ async function run(
 	ended.abort(`exit code ${exitCode}`);
 	await registryReady;
 
+	// If the machine is really stopping, rather than handing over, tell the other machines to stop routing to it.
 	if (stop.aborted && stop.reason !== handoverReason && !isSingle) await withdraw(owner, log);
 	return String(ended.signal.reason);
 }
 
+/** Returns the agent's last address in a cluster, or undefined if none is stored. */
 export function lastAddress(): string | undefined {
 	return existsSync(addressFile) ? readFileSync(addressFile, "utf8").trim() : undefined;
 }
@@ -115,6 +124,7 @@ function storedAddress(agentCommand: readonly string[]): string | undefined {
 	return stored !== undefined && keepsAddress(stored, agentCommand, networkInterfaces()) ? stored : undefined;
 }
 
+/** Takes this machine's containers out of the other machines' routes. A failure is only logged. */
 async function withdraw(owner: string, log: Settings["log"]): Promise<void> {
 	const client = createClient({ address: agentAddress, tokenFile, timeoutMs: withdrawTimeoutMs });
 	try {

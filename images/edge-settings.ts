@@ -21,7 +21,8 @@ export type EdgeSettings = ReturnType<typeof edgeSettings>;
 export function edgeSettings(args: readonly string[], given: Environment) {
 	const labels = parseDialects(given["DISCO_LABELS"] ?? "").join(",");
 	const level = edgeLogLevel(given);
-	// The agent reads DISCO_FOR_CONTAINERS itself, but an invalid value must be caught before a handover.
+	// Only validate DISCO_FOR_CONTAINERS here. The agent reads it itself, but an invalid value must be caught before a
+	// handover.
 	readForContainers(given);
 
 	const isNew = !hasIdentity();
@@ -33,12 +34,13 @@ export function edgeSettings(args: readonly string[], given: Environment) {
 	);
 	const { env, ...monitoring } = edgeMonitoring(withLinkPort(given, mode === "single"));
 
-	// Passing -log-level would override a level that is set in the user's files.
+	// Do not pass -log-level if the user has passed it, or has configuration files whose level it would override.
 	const mayHaveLevel = agentArgs.some((arg) => /^--?(log-level|config-file|config-dir)/.test(arg));
 	const agentCommand = [
 		...["disco", ...agentArgs, ...monitoring.agentArgs, `-data-dir=${agentDir}`],
 		...(mayHaveLevel ? [] : [`-log-level=${level}`]),
-		// A handover stops the agent with SIGINT, and even a client agent must then stay in the cluster.
+		// A handover stops the agent with SIGINT. A client agent would normally leave the cluster on that signal, but it
+		// must stay.
 		"-hcl=skip_leave_on_interrupt=true",
 	];
 

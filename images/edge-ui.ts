@@ -14,12 +14,14 @@ const refreshMs = 30_000;
 type Meta = Readonly<Record<string, string>>;
 
 /**
- * Keeps the web UI's service registered, or deregisters it if `meta` is undefined. `markFile` exists as long as the
- * service may be registered.
+ * Keeps the web UI's service registered with the route in `meta`, or deregisters it if `meta` is undefined. Runs until
+ * `stop` is aborted. `markerFile` exists as long as the service may be registered, so that a later start knows to
+ * deregister it.
  */
 export async function keepUiRoute(meta: Meta | undefined, markFile: string, stop: AbortSignal): Promise<string> {
 	if (meta !== undefined) writeFileSync(markFile, "", { mode: 0o600 });
 
+	// The agent reports its address once it is ready.
 	while (await waitFor(ownAddress, nodeClock, stop)) {
 		await register(meta, stop);
 		if (meta === undefined) {
@@ -29,13 +31,14 @@ export async function keepUiRoute(meta: Meta | undefined, markFile: string, stop
 		await pause(refreshMs, nodeClock, stop);
 	}
 
+	// Keep running even if there is nothing left to do, because the supervisor would restart a program that returns.
 	if (!stop.aborted) await once(stop, "abort");
 	return "stopped";
 }
 
 /**
- * Brings the registration in line with `Meta`. The service has a loopback address, where every machine in the cluster
- * has an agent.
+ * Registers, updates or deregisters the service so that it matches `Meta`. The service has a loopback address, so each
+ * balancer in the cluster sends the requests to the agent on its own machine.
  */
 async function register(Meta: Meta | undefined, signal: AbortSignal): Promise<void> {
 	const client = createClient({ address: agentAddress, tokenFile: clusterFile("registrator.token") });

@@ -15,13 +15,13 @@ import type { HaproxyProcesses } from "./haproxy/processes.ts";
 import { type Program, type Programs, whenReady } from "./supervisor.ts";
 
 /**
- * While the previous HAProxy is serving, the balancer waits this long for a leader. After that it starts with the saved
- * routes.
+ * If a previous HAProxy is still serving, the balancer waits this long for the cluster to have a leader. After that, it
+ * starts with the saved routes.
  */
 const leaderWaitMs = 10_000;
 
 interface Dependencies {
-	/** Returns the start mode for a program that starts now. */
+	/** Returns the situation in which a program would start now: fresh, resuming, or upgrading. */
 	readonly start: () => Promise<EdgeStart>;
 	readonly haproxies: HaproxyProcesses;
 	readonly fence: Fence;
@@ -31,8 +31,8 @@ interface Dependencies {
 }
 
 /**
- * Returns the programs of the disco-edge image. Every user of the machine can reach the agent's port, so even a single
- * agent runs as a secure cluster.
+ * Returns the programs of the disco-edge image. Even on a single machine, the agent runs as a secure cluster, because
+ * every user of the machine can reach its port.
  */
 export function edgePrograms(settings: EdgeSettings, deps: Dependencies): Programs {
 	const { env, labels, level, isNew, mode, agentCommand, agentEnv } = settings;
@@ -45,7 +45,7 @@ export function edgePrograms(settings: EdgeSettings, deps: Dependencies): Progra
 		log("the volume contains data from another disco image, which disco-edge does not use");
 
 	mkdirSync(balancerDir, { recursive: true, mode: 0o700 });
-	// A new agent has no name yet, but it has no containers either.
+	// A new agent has no node name yet. An empty owner is fine, because the agent has no registered containers either.
 	const owner = isNew ? "" : nodeName();
 	const containers = new ContainerFeed(owner)
 		.on("change", ({ services }) => fence.containersChanged(services))
@@ -66,14 +66,17 @@ export function edgePrograms(settings: EdgeSettings, deps: Dependencies): Progra
 		isListed = true;
 	};
 
+	// Decides whether the balancer can start, after it has waited for `waitedMs`.
 	const isBalancerDue = async (waitedMs: number) => {
 		if (!hasIdentity()) return false;
 
 		const kind = await start();
-		// With saved routes, the sites come back before the agent does.
+		// Nothing is serving. A volume that was used before has saved routes, so start immediately and bring the sites back
+		// before the agent is ready. A new volume has to wait for the agent.
 		if (kind === "fresh") return !isNew || (await ownAddress()) !== undefined;
 
-		// The previous HAProxy is still serving, so the new one can afford to wait for complete data.
+		// The previous HAProxy is still serving, so the new one can afford to wait for complete data. After the wait for a
+		// leader has timed out, an upgrade still requires the containers and a listening agent, but a resume does not.
 		const isLate = waitedMs > leaderWaitMs;
 		if (isLate && kind === "resume") return true;
 		if (!isListed || !(await isAgentListening())) return false;

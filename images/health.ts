@@ -7,11 +7,12 @@ import { agentAddress } from "./child.ts";
 import { HeldChecks } from "./held-checks.ts";
 import type { Probe } from "./supervisor.ts";
 
-/** Shorter than the time that health-check.sh waits without receiving any output. */
+/** The timeout of each probe. It must be shorter than the time for which health-check.sh waits without any output. */
 const timeoutMs = 2_500;
 
 /**
- * Replies to each connection on a Unix socket with `ok`, or with one line per problem. The client is health-check.sh.
+ * Serves Docker's health check on a Unix socket. It replies to each connection with `ok`, or with one line per problem.
+ * While a check is held open (see `HeldChecks`), it sends dots to show that it is alive. The client is health-check.sh.
  */
 export function serveHealth(path: string, probes: () => readonly Probe[], log: (line: string) => void): Server {
 	const checks = new HeldChecks(async () => {
@@ -37,8 +38,8 @@ export function exitedProgramsProbe(failures: ReadonlyMap<string, string>): Prob
 }
 
 /**
- * Checks that the agent responds. Any response counts, because this request needs neither a token nor a leader. It uses
- * a raw socket, because an HTTP client would cost several times as much.
+ * Checks that the agent responds. Any HTTP response counts, so the request needs neither a token nor a leader. It uses
+ * a raw socket, because an HTTP client would use several times as much CPU time.
  */
 export function probeAgent(): Promise<string | undefined> {
 	const { hostname: host, port } = new URL(`http://${agentAddress}`);
@@ -53,8 +54,8 @@ export function probeAgent(): Promise<string | undefined> {
 }
 
 /**
- * Checks HAProxy through its own socket, because another program may hold its ports. HAProxy replies there only after
- * it has opened all of them.
+ * Checks HAProxy through its admin socket rather than its ports, because another program may be listening on those.
+ * HAProxy replies on the socket only after it has opened all of its ports.
  */
 export async function probeHaproxy(path: string): Promise<string | undefined> {
 	try {

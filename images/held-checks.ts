@@ -6,7 +6,7 @@ const intervalMs = 5_000;
 const startMsMax = 2_000;
 /** Maximum time to hold a check open. The HEALTHCHECK's timeout is longer than this. */
 const holdMs = 120_000;
-/** Checks are held after this many have passed in a row. */
+/** Checks are held open only after this many have passed in a row. */
 const passesMin = 10;
 
 /** The connection of one check. */
@@ -19,8 +19,8 @@ export interface HealthClient {
 
 /**
  * Handles Docker's health checks. Starting a check costs Docker more CPU time than our programs use in the five seconds
- * between two checks. The checks of a healthy container are therefore held open as long polls: this process repeats the
- * probes at Docker's interval, and completes the check at the first problem.
+ * between two checks. To save that, the check of a healthy container is held open like a long poll: this process
+ * repeats the probes at Docker's interval, and completes the check at the first problem, or after `holdMs`.
  */
 export class HeldChecks {
 	readonly #findProblems: () => Promise<string>;
@@ -38,7 +38,8 @@ export class HeldChecks {
 
 	/** Resolves with the problems, or with an empty string if there are none. */
 	async run(client: HealthClient): Promise<string> {
-		// Checks at any other interval come from a person or from a modified HEALTHCHECK, whose timeout is unknown.
+		// Hold only checks that arrive at the expected interval. Others come from a person or from a modified HEALTHCHECK,
+		// whose timeout is unknown and may be too short.
 		const gapMs = this.#clock.monotonicMs() - this.#lastEndMs;
 		const isRegular = gapMs >= intervalMs && gapMs <= intervalMs + startMsMax;
 
@@ -64,8 +65,8 @@ export class HeldChecks {
 		}
 
 		this.#isHolding = false;
-		// If Docker gave up early, the container has a shorter timeout. Stop holding checks then, so that no second one
-		// fails.
+		// If Docker gave up on the first held check, the container has a shorter timeout than ours. Never hold a check
+		// again in that case, because each one would count as a failure.
 		if (problems === "") this.#dockerWaits ??= !client.signal.aborted;
 		return problems;
 	}

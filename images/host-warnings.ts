@@ -9,8 +9,8 @@ import { internalNames } from "./edge-agent.ts";
 const intervalMs = 10_000;
 
 /**
- * Extends the registrator's hooks to warn about internal names that are missing from `extra_hosts`, until `stop` is
- * aborted.
+ * Extends the registrator's hooks so that a warning is logged when a container uses an internal name that is missing
+ * from its `extra_hosts`. The containers are checked periodically until `stop` is aborted.
  */
 export function withHostWarnings(embedding: Embedding, log: (line: string) => void, stop: AbortSignal): Embedding {
 	const missing = new MissingHosts();

@@ -2,14 +2,16 @@ import { existsSync, readFileSync } from "node:fs";
 import { forContainersVariable } from "../lib/node/for-containers.ts";
 
 const setpriv = "/usr/bin/setpriv";
+/** The bit of CAP_NET_BIND_SERVICE in a capability mask. */
 const netBindService = 1n << 10n;
 
 /**
- * Returns whether the agent's settings might specify a port below 1024. Configuration files are not read here, so any
- * file counts as a yes.
+ * Returns whether the agent's settings might specify a port below 1024. Configuration files are not read here, so the
+ * result is true whenever there is one.
  */
 export function mayUseLowPorts(args: readonly string[], env: Readonly<Record<string, string | undefined>>): boolean {
 	const setsPorts = args.some((arg) => /^--?(?:config-(?:file|dir)|[\w-]+-port)\b|\bports\b/.test(arg));
+	// Serving DNS to containers requires port 53.
 	return setsPorts || /dns/i.test(env[forContainersVariable] ?? "");
 }
 

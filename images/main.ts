@@ -1,4 +1,7 @@
-/** Process 1 of the disco-all and disco-edge images: `disco-start all|edge [ARGUMENTS]`. */
+/**
+ * Process 1 of the disco-all and disco-edge images: `disco-start all|edge [ARGUMENTS]`. It starts by setting V8 flags
+ * that keep its own memory use low.
+ */
 import { setFlagsFromString } from "node:v8";
 import { errorMessage } from "../lib/errors.ts";
 import { nodeClock } from "../lib/node/index.ts";
@@ -12,19 +15,22 @@ import { supervise } from "./supervisor.ts";
 for (const flag of ["--optimize-for-size", "--semi-space-growth-factor=1", ...safeExitFlags]) setFlagsFromString(flag);
 
 /**
- * Docker kills the container 10 s after SIGTERM, so exit before that. The kernel then kills all other processes in the
- * container.
+ * How long disco-all waits for its programs to stop. Docker kills the container 10 s after SIGTERM, so exit before
+ * that. The kernel then kills all other processes in the container.
  */
 const stopTimeoutMs = 8_000;
 
 const [image, ...args] = process.argv.slice(2);
+/** `disco-edge tools` writes an archive of the programs instead of running them. */
 const isTools = image === "edge" && args[0] === "tools";
 const log = (line: string) => void process.stderr.write(`${image === "edge" ? "disco-edge" : "all-in-one"}: ${line}\n`);
 
 // Hide the join token, because every user of the machine can see the process list.
 if (args.some((arg) => arg.includes("disco-join-"))) process.title = "disco-start edge join <hidden>";
 
+/** A closed log pipe must not crash process 1. */
 process.stderr.on("error", () => {});
+
 // A bug in the registrator, which runs in this process, must not take down the balancer. Its next sync with Docker
 // repairs whatever it missed.
 process.on("uncaughtException", (error) => log(`unexpected error: ${error.stack ?? error.message}`));
@@ -33,7 +39,8 @@ const stop = new AbortController();
 for (const signal of ["SIGTERM", "SIGINT"] as const) process.on(signal, () => stop.abort());
 
 async function run(): Promise<void> {
-	if (image === "edge" && args.some((arg) => /^--?h(elp)?$/.test(arg))) return void process.stdout.write(edgeUsage);
+	const wantsHelp = args.some((arg) => /^--?h(elp)?$/.test(arg));
+	if (image === "edge" && wantsHelp) return void process.stdout.write(edgeUsage);
 	if (isTools) return (await import("./tools.ts")).writeTools(args.slice(1), stop.signal);
 	if (image === "edge") return new EdgeContainer(args, process.env, log).run(stop.signal);
 
@@ -46,9 +53,11 @@ async function run(): Promise<void> {
 }
 
 run().then(
-	// `tools` exits naturally: writing the archive fills the heap, and an exit without `process.exit()` also stops the
-	// other compilers' threads.
-	() => isTools || process.exit(),
+	() => {
+		// `process.exit()` can hang if one of V8's compiler threads is waiting for a garbage collection. That is likely
+		// after `tools` has filled the heap with the archive, so let that command exit naturally.
+		if (!isTools) process.exit();
+	},
 	(error: unknown) => {
 		log(errorMessage(error));
 		process.exit(1);

@@ -14,19 +14,20 @@ export interface Program {
 export type Probe = () => Promise<string | undefined>;
 
 /**
- * The abort reason of `stop` when the machine continues to serve. Programs then deregister nothing, and stay in the
- * cluster and in DNS.
+ * The abort reason of `stop` when another container takes over, so that the machine continues to serve. The programs
+ * then deregister nothing, and stay in the cluster and in DNS.
  */
 export const handoverReason = "handover";
 
 export interface Programs {
 	readonly agent: Program;
+	/** The other programs, such as the registrator and the balancer. They are stopped before the agent. */
 	readonly tools: readonly Program[];
 }
 
 /** The programs of an image, and what its health check tests besides whether they are running. */
 export interface Image extends Programs {
-	/** The Dockerfile passes the same path to the health check. */
+	/** The socket for Docker's health check. The Dockerfile uses the same path. */
 	readonly healthSocket: string;
 	readonly probes: readonly Probe[];
 }
@@ -35,7 +36,7 @@ interface Dependencies {
 	readonly clock: Clock;
 	readonly log: (line: string) => void;
 	readonly stop: AbortSignal;
-	/** Filled with the exit reason of each program that is down, by program name. */
+	/** The supervisor stores the exit reason of each program that is down here, by program name, for the health check. */
 	readonly failures: Map<string, string>;
 }
 
@@ -53,7 +54,7 @@ export async function supervise(
 ): Promise<void> {
 	const superviseProgram = (program: Program, end: AbortSignal) => {
 		const backoff = new Backoff(restartDelay);
-		// Skip the shortest delay, which is only for a program that has been running for a long time.
+		// Skip the shortest delay. The backoff returns to it only after a program has been running stably.
 		backoff.nextMs();
 
 		const onFailure = (reason: string, delayMs: number) => {
@@ -85,7 +86,7 @@ export function whenReady(program: Program, isReady: (waitedMs: number) => Promi
 	};
 }
 
-/** Polls until the result is truthy, and returns it. Returns undefined if `stop` is aborted. */
+/** Polls at growing intervals until the result is truthy, and returns it. Returns undefined if `stop` is aborted. */
 export async function waitFor<Value>(
 	poll: () => Promise<Value>,
 	clock: Clock,

@@ -13,11 +13,11 @@ const installLine = "docker run --rm disco-edge tools | sudo tar -x -C /usr/loca
  * `npm run package`. Error: `USAGE`.
  */
 export async function writeTools(args: readonly string[], stop: AbortSignal): Promise<void> {
-	if (args.length > 0) throw new DiscoError("USAGE", `tools takes no arguments; run: ${installLine}`);
+	if (args.length > 0) throw new DiscoError("USAGE", `the tools command takes no arguments; run: ${installLine}`);
 	if (process.stdout.isTTY)
 		throw new DiscoError(
 			"USAGE",
-			`tools writes a tar archive, which a terminal would corrupt; run it without -t: ${installLine}`,
+			`the tools command writes a tar archive, which a terminal would corrupt; run it without -t: ${installLine}`,
 		);
 
 	await pipeline(archive(), process.stdout, { signal: stop });
@@ -42,6 +42,7 @@ async function* archive(): AsyncGenerator<Uint8Array> {
 
 	// The launchers come last, so that an interrupted installation puts nothing on the PATH.
 	for (const program of programs) yield* textEntry(`bin/${program}`, launcherScript(program), builtMs, 0o755);
+	// An archive without entries consists of just the end-of-archive marker.
 	yield* encodeTar([], builtMs);
 }
 

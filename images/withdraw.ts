@@ -2,9 +2,9 @@ import type { Client } from "../client/index.ts";
 import { isOwnedContainer, unconfirmedCheck, unconfirmedPrefix } from "../lib/catalog/container-instances.ts";
 
 /**
- * Keeps other machines from routing to an owner's containers until they are registered again. disco-edge does this when
- * it stops, because Docker may be stopping too, and could reassign the published ports before the cluster notices that
- * this agent is gone.
+ * Adds a critical check to each of an owner's container services, so that other machines stop routing to them until
+ * they are registered again. disco-edge does this when it stops, because Docker may be stopping too, and could reassign
+ * the published ports before the cluster notices that this agent is gone.
  */
 export async function withdrawContainers(client: Client, owner: string): Promise<void> {
 	const services = Object.values(await client.agent.services()).filter(({ ID, Meta }) =>

@@ -4,6 +4,7 @@ import { DiscoError } from "./errors.ts";
 const unitNs: Readonly<Record<string, number>> = {
 	ns: 1,
 	us: 1e3,
+	// Go accepts both the micro sign and the Greek letter mu.
 	"\u00b5s": 1e3,
 	"\u03bcs": 1e3,
 	ms: 1e6,
@@ -12,7 +13,7 @@ const unitNs: Readonly<Record<string, number>> = {
 	h: 3600e9,
 };
 
-/** Longer strings are rejected, because adding up a million parts would block the event loop. */
+/** The maximum length of a duration string. Adding up a million parts (`1s1s1s...`) would block the event loop. */
 const lengthMax = 65_536;
 
 /**
@@ -34,7 +35,7 @@ export function tryParseDurationMs(text: string): number | undefined {
 }
 
 /**
- * Like `tryParseDurationMs`, but throws `DURATION_INVALID` with `what` (the name of the field or flag) in the message.
+ * Like `tryParseDurationMs`, but throws `DURATION_INVALID`. `origin` is the name of the field or flag, for the message.
  */
 export function parseDurationMs(text: string, what: string): number {
 	const parsedMs = tryParseDurationMs(text);

@@ -6,7 +6,7 @@ import type { Exchange } from "./exchange.ts";
 import { QuickResponse } from "./quick-response.ts";
 import { abortedError, connectTimeoutError, requestTimeoutError, tooLargeError } from "./transport-limits.ts";
 
-/** The owner of the connections. */
+/** The pool that owns the connections. Each connection reports its state changes to the pool. */
 export interface ConnectionPool {
 	readonly address: AgentAddress;
 	readonly connectTimeoutMs: number;
@@ -14,7 +14,7 @@ export interface ConnectionPool {
 	readonly idleMs: number;
 	/** Retries a request whose keep-alive connection turned out to be closed. */
 	retry(exchange: Exchange): void;
-	/** Called when a connection can be used for another request. */
+	/** Called when a connection has finished its request and can be reused. */
 	keep(connection: QuickConnection): void;
 	/** Called when a connection is closed. */
 	forget(connection: QuickConnection): void;
@@ -23,7 +23,7 @@ export interface ConnectionPool {
 /** All connections share this read buffer, which is safe because response data is copied out as soon as it arrives. */
 const readBuffer = Buffer.allocUnsafeSlow(65_536);
 
-/** A connection to an agent that carries one request at a time. */
+/** A plain HTTP/1.1 connection to an agent, for the quick client (quick-reads.ts). It carries one request at a time. */
 export class QuickConnection {
 	readonly #pool: ConnectionPool;
 	readonly #socket: Socket;
@@ -33,14 +33,17 @@ export class QuickConnection {
 	#exchange: Exchange | undefined;
 	#response: QuickResponse | undefined;
 	#requestTimer: NodeJS.Timeout | undefined;
+	// Whether the connection has already completed a request.
 	#isReused = false;
 
 	constructor(pool: ConnectionPool) {
 		const { address, connectTimeoutMs, idleMs } = pool;
 		this.#pool = pool;
 
+		const endpoint =
+			address.socketPath === undefined ? { host: address.host, port: address.port } : { path: address.socketPath };
 		this.#socket = connect({
-			...(address.socketPath === undefined ? { host: address.host, port: address.port } : { path: address.socketPath }),
+			...endpoint,
 			noDelay: true,
 			keepAlive: true,
 			keepAliveInitialDelay: 30_000,
@@ -55,8 +58,8 @@ export class QuickConnection {
 
 		this.#connectTimer = setTimeout(() => this.#fail(connectTimeoutError(address, connectTimeoutMs)), connectTimeoutMs);
 
-		// Passing the listener to `setTimeout` would register it only for the first timeout, which may occur during a
-		// blocking query.
+		// Close the connection when it has been idle for too long. The listener is added with `on`, because `setTimeout`
+		// would call it only once, and that first timeout may occur during a blocking query.
 		this.#socket.setTimeout(idleMs);
 		this.#socket.on("timeout", () => {
 			if (this.#exchange === undefined) this.#socket.destroy();
@@ -67,6 +70,7 @@ export class QuickConnection {
 		this.#socket.once("close", () => this.close());
 	}
 
+	/** Sends a request. The connection must not have another one in progress. */
 	start(exchange: Exchange): void {
 		const { text, request } = exchange;
 		const { signal, timeoutMs } = request;
@@ -79,6 +83,7 @@ export class QuickConnection {
 				timeoutMs,
 			);
 
+		// An idle socket is unreferenced so that it does not keep the process alive. Undo that while it is in use.
 		if (this.#isReused) this.#socket.ref();
 		this.#socket.write(text, "latin1");
 	}
@@ -90,6 +95,7 @@ export class QuickConnection {
 
 	#read(data: Buffer): void {
 		const exchange = this.#exchange;
+		// The agent sent data without a request, so the connection cannot be trusted.
 		if (exchange === undefined) {
 			this.close();
 			return;
@@ -117,7 +123,7 @@ export class QuickConnection {
 
 	readonly #onAbort = () => this.#fail(abortedError());
 
-	/** Ends the exchange, but not the connection. */
+	/** Detaches the current request and stops its timer. The connection stays open. */
 	#finish(): void {
 		this.#exchange?.request.signal?.removeEventListener("abort", this.#onAbort);
 		clearTimeout(this.#requestTimer);
@@ -125,10 +131,12 @@ export class QuickConnection {
 		this.#response = undefined;
 	}
 
+	/** Closes the connection, and retries or rejects the request in progress. */
 	#fail(error: Error): void {
 		const exchange = this.#exchange;
-		const isStale =
-			this.#isReused && this.#response === undefined && /^E(?:CONNRESET|PIPE)$/.test(errorCode(error) ?? "");
+		// If a reused connection is reset before any response arrives, the agent had closed it while it was idle.
+		const isReset = /^E(?:CONNRESET|PIPE)$/.test(errorCode(error) ?? "");
+		const isStale = this.#isReused && this.#response === undefined && isReset;
 
 		this.#finish();
 		clearTimeout(this.#connectTimer);

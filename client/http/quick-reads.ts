@@ -15,7 +15,8 @@ const idleMax = 256;
 
 /**
  * A minimal client for read-only requests over plain HTTP. Without it, a program that sends a thousand requests and
- * exits would spend most of its time in `node:http`. Anything unusual is still left to `node:http`.
+ * exits would spend most of its time in `node:http`. Requests and responses that it does not support are left to
+ * `node:http`.
  */
 export interface QuickReads {
 	/**
@@ -52,7 +53,10 @@ export function createQuickReads(address: AgentAddress, options: ClientOptions):
 		},
 	};
 
-	/** Sends the request on an idle connection if there is one, or else on a new connection. */
+	/**
+	 * Sends the request on an idle connection if there is one. Opens a new connection otherwise, or if the request has
+	 * already run into too many closed ones.
+	 */
 	function start(exchange: Exchange): void {
 		let connection = exchange.staleAttempts < staleAttemptsMax ? idle.pop() : undefined;
 		if (connection === undefined) {
@@ -81,6 +85,7 @@ export function createQuickReads(address: AgentAddress, options: ClientOptions):
 function serializeRequest(address: AgentAddress, request: TransportRequest): string | undefined {
 	const { method, target, headers, body } = request;
 	const path = address.pathPrefix + target;
+	// The path must be printable ASCII without spaces.
 	if (!/^\/[!-~]*$/.test(path)) return undefined;
 
 	// The request is sent as Latin-1, one byte per character, so the body must be plain ASCII.
@@ -89,11 +94,12 @@ function serializeRequest(address: AgentAddress, request: TransportRequest): str
 	let text = `${method} ${path} HTTP/1.1\r\n`;
 	const entries = Object.entries(headers);
 	// If two header names differ only in case, `node:http` sends just the last one (for example, the caller's token
-	// instead of the client's).
+	// instead of the client's). Leave such requests to it, so that both clients behave alike.
 	if (new Set(entries.map(([name]) => name.toLowerCase())).size < entries.length) return undefined;
 	for (const [name, value] of entries) {
-		if (!/^[\w-]+$/.test(name) || /^(?:host|connection|expect|content-length)$/i.test(name)) return undefined;
-		if (!/^[\t -~]*$/.test(value)) return undefined;
+		const isValid = /^[\w-]+$/.test(name) && /^[\t -~]*$/.test(value);
+		const controlsTransfer = /^(?:host|connection|expect|content-length)$/i.test(name);
+		if (!isValid || controlsTransfer) return undefined;
 		text += `${name}: ${value}\r\n`;
 	}
 

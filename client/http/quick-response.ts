@@ -1,12 +1,33 @@
-/** How much of a response has been parsed. `unusual` means that this parser does not support the response's format. */
+/**
+ * The result of parsing the bytes so far.
+ *
+ * - `incomplete`: more bytes are needed.
+ * - `complete`: the whole response has been parsed.
+ * - `unusual`: this parser does not support the response's format.
+ * - `too large`: the body exceeds the size limit.
+ */
 export type Progress = "incomplete" | "complete" | "unusual" | "too large";
 
+/**
+ * The part of the response that the parser expects next.
+ *
+ * - `head`: the status line and the headers. A response without a body stays in this state.
+ * - `body`: a body with a Content-Length.
+ * - `chunk size`: the line with the size of the next chunk.
+ * - `chunk`: the data of a chunk.
+ * - `chunk end`: the line break after a chunk.
+ * - `final line`: the empty line after the last chunk, whose size is 0.
+ */
+type ParserState = "head" | "body" | "chunk size" | "chunk" | "chunk end" | "final line";
+
 const headBytesMax = 16_384;
+/** Maximum length of the line with a chunk's size. */
 const chunkLineMax = 16;
 const version = "HTTP/1.1 ";
 /** Matches a status line followed by `name: value` header lines. */
 const usualHead = /^HTTP\/1\.1 ([2-5]\d\d)(?: [^\r\n]*)?(?:\r\n[\w-]+:[^\r\n]*)*$/;
-const [lineFeed, headEnd] = [10, Buffer.from("\r\n\r\n")];
+const lineFeed = 0x0a;
+const headEnd = Buffer.from("\r\n\r\n");
 
 /**
  * Parses a typical HTTP/1.1 response: each header appears once, and the body either has a Content-Length or is chunked.
@@ -19,8 +40,9 @@ export class QuickResponse {
 	keepsAlive = true;
 
 	readonly #bytesMax: number;
+	/** The bytes of the head that have arrived so far, if it spans several reads. */
 	#head: Buffer | undefined;
-	#state: "head" | "body" | "size" | "chunk" | "chunk end" | "last" = "head";
+	#state: ParserState = "head";
 	/** Bytes of the body or of the current chunk that have not arrived yet. */
 	#remainingBytes = 0;
 	/** The part of a chunk framing line that has arrived so far. */
@@ -57,6 +79,10 @@ export class QuickResponse {
 		return this.#readBody(data, at);
 	}
 
+	/**
+	 * Parses the status line and the headers, and determines how the body is framed. Returns false if they are
+	 * unsupported.
+	 */
 	#readHead(text: string): boolean {
 		const status = usualHead.exec(text)?.[1];
 		if (status === undefined) return false;
@@ -66,7 +92,7 @@ export class QuickResponse {
 			const colon = text.indexOf(":", at);
 			const end = text.indexOf("\r\n", colon);
 			const name = text.slice(at + 2, colon).toLowerCase();
-			// `node:http` returns cookies as a list.
+			// Leave repeated headers and cookies to `node:http`, which merges repeated headers and returns cookies as a list.
 			if (this.headers[name] !== undefined || name === "set-cookie") return false;
 			this.headers[name] = text.slice(colon + 1, end < 0 ? undefined : end).trim();
 			at = end;
@@ -75,9 +101,10 @@ export class QuickResponse {
 		const { connection, "content-length": length, "transfer-encoding": encoding } = this.headers;
 		this.keepsAlive = connection === undefined || connection.toLowerCase() === "keep-alive";
 
+		// These statuses never have a body.
 		if (this.status === 204 || this.status === 304) return length === undefined && encoding === undefined;
 		if (encoding !== undefined) {
-			this.#state = "size";
+			this.#state = "chunk size";
 			return encoding === "chunked" && length === undefined;
 		}
 
@@ -86,9 +113,11 @@ export class QuickResponse {
 		return length !== undefined && /^\d{1,15}$/.test(length);
 	}
 
+	/** Parses as much of the body as `data` contains, starting at the offset `from`. */
 	#readBody(data: Buffer, from: number): Progress {
 		let at = from;
 		for (;;) {
+			// The state is still `head` if the response has no body.
 			if (this.#state === "head") return this.#end(data, at);
 
 			if (this.#state === "body" || this.#state === "chunk") {
@@ -104,6 +133,7 @@ export class QuickResponse {
 				this.#state = "chunk end";
 			}
 
+			// In all remaining states, the next item is a line of the chunked encoding.
 			const lineEnd = data.indexOf(lineFeed, at);
 			this.#line += data.toString("latin1", at, lineEnd < 0 ? data.length : lineEnd + 1);
 			if (this.#line.length > chunkLineMax) return "unusual";
@@ -113,15 +143,15 @@ export class QuickResponse {
 			const line = this.#line;
 			this.#line = "";
 
-			if (this.#state === "size") {
+			if (this.#state === "chunk size") {
 				const size = /^([\da-f]{1,10})\r\n$/i.exec(line)?.[1];
 				if (size === undefined) return "unusual";
 				this.#remainingBytes = Number.parseInt(size, 16);
-				this.#state = this.#remainingBytes === 0 ? "last" : "chunk";
+				this.#state = this.#remainingBytes === 0 ? "final line" : "chunk";
 			} else {
 				if (line !== "\r\n") return "unusual";
-				if (this.#state === "last") return this.#end(data, at);
-				this.#state = "size";
+				if (this.#state === "final line") return this.#end(data, at);
+				this.#state = "chunk size";
 			}
 		}
 	}

@@ -22,14 +22,15 @@ export interface ReadResult<T> {
 	readonly value: T;
 	/** Pass this to the next read to wait for changes. It is 0 if the response has no index. */
 	readonly index: number;
+	/** Whether the responding server knew of a leader. */
 	readonly knownLeader: boolean;
 	/** Time since the responding server last heard from the leader. */
 	readonly lastContactMs: number;
 	/** The consistency mode that the agent actually used (`default`, `stale`, ...), if the agent reports it. */
 	readonly effectiveConsistency?: string;
 	/**
-	 * Set if the agent left out entries that the token may not read. The index does not change when the token is granted
-	 * the permission.
+	 * Set if the agent left out entries that the token may not read. Granting the missing permission does not change the
+	 * index, so it does not wake a blocking query.
 	 */
 	readonly filteredByAcls?: true;
 	/**
@@ -130,6 +131,7 @@ function header(response: Answer, name: string): string | undefined {
 	return Array.isArray(value) ? value[0] : value;
 }
 
+/** Parses a non-negative integer. Returns 0 if the text is missing or invalid. */
 function parseUnsigned(text: string | undefined): number {
 	return text !== undefined && /^\d+$/.test(text) ? Number(text) : 0;
 }
@@ -137,7 +139,7 @@ function parseUnsigned(text: string | undefined): number {
 function buildQuery(params: Readonly<Record<string, QueryValue>>, options: ReadOptions): Record<string, QueryValue> {
 	const blocking = options.index !== undefined && options.index > 0;
 	return Object.assign({}, params, {
-		// For events, the caller passes the exact index, which a number cannot represent.
+		// An index in `params` takes precedence. Event lists need this, because their index is too large for a number.
 		index: params["index"] ?? (blocking ? options.index : undefined),
 		wait: options.waitMs === undefined ? undefined : `${Math.round(options.waitMs)}ms`,
 		consistent: options.consistency === "consistent",
@@ -151,11 +153,15 @@ function buildQuery(params: Readonly<Record<string, QueryValue>>, options: ReadO
 	});
 }
 
+/**
+ * Returns the timeout of a read, which must outlast the wait of a blocking query. Undefined means the client's default.
+ */
 function readTimeoutMs(options: ReadOptions): number | undefined {
 	if (options.timeoutMs !== undefined) return options.timeoutMs;
 	if (options.index === undefined || options.index <= 0) return undefined;
 
 	const waitMs = options.waitMs ?? waitMsDefault;
-	// The agent adds up to one sixteenth to the wait, so that not all callers return at the same time.
+	// The agent extends the wait by a random amount of up to one sixteenth, so that not all callers return at the same
+	// time.
 	return waitMs + waitMs / 16 + graceMs;
 }

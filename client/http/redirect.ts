@@ -14,6 +14,7 @@ export function redirectedAddress(
 	{ method, target }: { readonly method: string; readonly target: string },
 	{ status, headers }: { readonly status: number; readonly headers: IncomingHttpHeaders },
 ): AgentAddress | undefined {
+	// Status 303 requires a GET request, so it is followed only if the method stays the same.
 	const isFollowed = [301, 302, 307, 308].includes(status) || (status === 303 && method === "GET");
 	const location = headers.location;
 	if (!isFollowed || location === undefined || !location.endsWith(target)) return undefined;
@@ -39,11 +40,12 @@ export function headersFor(
 	from: AgentAddress,
 	headers: Readonly<Record<string, string>>,
 ): Readonly<Record<string, string>> {
-	const isTrusted =
-		to.host.toLowerCase() === from.host.toLowerCase() && !(from.protocol === "https" && to.protocol === "http");
-	if (isTrusted) return headers;
+	const isSameHost = to.host.toLowerCase() === from.host.toLowerCase();
+	const isDowngrade = from.protocol === "https" && to.protocol === "http";
+	if (isSameHost && !isDowngrade) return headers;
 
 	const entries = Object.entries(headers);
+	// If nothing is removed, return the same object: the caller compares by identity to detect withheld credentials.
 	const publicEntries = entries.filter(([name]) => !secretHeaders.has(name.toLowerCase()));
 	return publicEntries.length === entries.length ? headers : Object.fromEntries(publicEntries);
 }

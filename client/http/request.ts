@@ -71,6 +71,16 @@ function hasToken({ headers }: TransportRequest): boolean {
 	return headers["x-consul-token"] !== undefined;
 }
 
+/** Returns whether a response is empty, and ACL filtering is the certain or likely reason. */
+function areAllEntriesHidden(request: TransportRequest, response: Answer): boolean {
+	// Agents do not report filtering to callers without a token, so assume it if the default policy is deny.
+	const deniesByDefault = response.headers["x-consul-default-acl-policy"] === "deny";
+	const isProbablyFiltered = request.isRead && deniesByDefault && !hasToken(request);
+	if (!isFiltered(response) && !isProbablyFiltered) return false;
+
+	return response.status === 404 || emptyResponses.has(response.body.toString("latin1", 0, 10).trim());
+}
+
 /** Creates the requester for an agent. Errors: `ADDRESS_INVALID`, and those of `readTokenFile`. */
 export function createRequester(options: ClientOptions): Requester {
 	const address = parseAgentAddress(options.address ?? defaultAddress, { tls: options.tlsEnabled ?? false });
@@ -81,6 +91,7 @@ export function createRequester(options: ClientOptions): Requester {
 			: () => options.token ?? "";
 
 	const quickClient = createQuickReads(address, options);
+	// Becomes undefined when the quick client is disabled. `quickClient` is kept so that it can still be closed.
 	let quickReads = quickClient;
 
 	const toTransportRequest = (request: RequestOptions, timeoutMs: number): TransportRequest => ({
@@ -101,7 +112,8 @@ export function createRequester(options: ClientOptions): Requester {
 		const response = await reading;
 		if (response !== undefined && !isRedirect(response)) return response;
 
-		// This agent, or a proxy in front of it, will probably keep responding this way, so stop using the quick client.
+		// The quick client cannot handle this response. The agent, or a proxy in front of it, will probably keep responding
+		// this way, so disable the quick client.
 		quickReads = undefined;
 		return undefined;
 	};
@@ -114,16 +126,7 @@ export function createRequester(options: ClientOptions): Requester {
 		const response =
 			quickResponse ?? (await bufferResponse(await transport.send(transportRequest), bytesMax, requestOptions.path));
 
-		const { status, body } = response;
-		// Agents do not reveal to callers without a token whether the results were filtered.
-		const lacksToken =
-			transportRequest.isRead &&
-			response.headers["x-consul-default-acl-policy"] === "deny" &&
-			!hasToken(transportRequest);
-		if (
-			(isFiltered(response) || lacksToken) &&
-			(status === 404 || emptyResponses.has(body.toString("latin1", 0, 10).trim()))
-		) {
+		if (areAllEntriesHidden(transportRequest, response)) {
 			options.onAllHidden?.(requestOptions.path, { lacksToken: !isFiltered(response) });
 		}
 
@@ -178,15 +181,17 @@ function buildHeaders(
 ): Record<string, string> {
 	const token = validateToken(request.token ?? clientToken(), "token");
 	const auth = options.basicAuth;
-	return {
-		...(token === "" ? {} : { "x-consul-token": token }),
-		...(auth === undefined
-			? {}
-			: { authorization: `Basic ${Buffer.from(`${auth.username}:${auth.password}`).toString("base64")}` }),
-		...(request.json === undefined ? {} : { "content-type": "application/json" }),
-		...(options.userAgent === undefined ? {} : { "user-agent": options.userAgent }),
-		...request.headers,
-	};
+
+	const headers: Record<string, string> = {};
+	if (token !== "") headers["x-consul-token"] = token;
+	if (auth !== undefined) {
+		const credentials = Buffer.from(`${auth.username}:${auth.password}`).toString("base64");
+		headers["authorization"] = `Basic ${credentials}`;
+	}
+	if (request.json !== undefined) headers["content-type"] = "application/json";
+	if (options.userAgent !== undefined) headers["user-agent"] = options.userAgent;
+
+	return { ...headers, ...request.headers };
 }
 
 function formatQuery(query: Readonly<Record<string, QueryValue>>): string {

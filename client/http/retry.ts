@@ -25,11 +25,8 @@ export async function retry<T>(call: () => Promise<T>, options: RetryOptions = {
 			const error = asDiscoError(thrown);
 			if (!error.retryable || attempt >= attemptsMax || signal.aborted) throw error;
 
-			await pause(
-				retryDelayMs(attempt, { random, ...(options.backoff && { backoff: options.backoff }) }),
-				clock,
-				signal,
-			);
+			const delayMs = retryDelayMs(attempt, { random, ...(options.backoff && { backoff: options.backoff }) });
+			await pause(delayMs, clock, signal);
 			if (signal.aborted) throw error;
 		}
 	}

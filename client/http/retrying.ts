@@ -18,7 +18,10 @@ export function withRetries(requester: Requester, retries: ReadRetries): Request
 	return {
 		...requester,
 		call: (options) => retryIfRead(options, () => requester.call(options)),
-		/** Returns the last response if no attempt succeeds. */
+		/**
+		 * `request` must not throw because of a status. A retryable status is therefore thrown only internally, to trigger
+		 * the retry, and the last response is returned if no attempt succeeds.
+		 */
 		async request(options) {
 			let last: { readonly answer: Answer; readonly error: HttpStatusError } | undefined;
 			try {

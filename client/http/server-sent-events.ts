@@ -22,6 +22,7 @@ export async function* parseServerSentEvents(
 	body: AsyncIterable<Buffer>,
 ): AsyncGenerator<ServerSentEvent, void, undefined> {
 	const decoder = new TextDecoder("utf-8");
+	// The text after the last line break, kept in pieces so that a long line is not joined again for every chunk.
 	let pieces: string[] = [];
 	let sizeBytes = 0;
 	let event = "";
@@ -41,6 +42,7 @@ export async function* parseServerSentEvents(
 		pieces = [lines.pop() ?? ""];
 		for (const rawLine of lines) {
 			const line = rawLine.endsWith("\r") ? rawLine.slice(0, -1) : rawLine;
+			// An empty line ends the event.
 			if (line === "") {
 				if (data.length > 0) yield { event: event === "" ? "message" : event, id, data: data.join("\n") };
 				event = "";
@@ -49,6 +51,7 @@ export async function* parseServerSentEvents(
 				continue;
 			}
 
+			// A line has the form `NAME: VALUE`. If it starts with the colon, it is a comment.
 			const [, name = "", value = ""] = /^([^:]*)(?:: ?([\s\S]*))?$/.exec(line) ?? [];
 			if (name === "") yield { event: "comment", id, data: value };
 			else if (name === "event") event = value;

@@ -3,7 +3,7 @@ import type { AgentAddress } from "../address.ts";
 
 export const connectTimeoutMsDefault = 10_000;
 export const idleConnectionMsDefault = 30_000;
-/** Maximum number of closed keep-alive connections that a single request tries. */
+/** How often one request may be sent on a keep-alive connection that turns out to be closed. */
 export const staleAttemptsMax = 10;
 
 export function abortedError(): DiscoError {

@@ -88,6 +88,7 @@ export function createTransport(address: AgentAddress, options: ClientOptions): 
 			? sendOnce(httpRequest, plainAgent(), to, request, options.connectTimeoutMs)
 			: loadSecure().then((client) => sendOnce(client.request, client.agent, to, request, options.connectTimeoutMs));
 
+	// Sends a request to one address, and retries it if its keep-alive connection turns out to be closed.
 	const sendTo = async (to: AgentAddress, request: TransportRequest): Promise<StreamedAnswer> => {
 		const closeCountBefore = closeCount;
 		for (let attempts = 1; ; attempts++) {
@@ -97,9 +98,9 @@ export function createTransport(address: AgentAddress, options: ClientOptions): 
 				if (!(error instanceof StaleConnectionError)) throw error;
 				// The agent may close a keep-alive connection just as it is being reused, and it closes all of them when it
 				// stops. Only requests that are safe to retry are sent again (RFC 9110 section 9.2.2).
-				if (!request.isRead || attempts === staleAttemptsMax || closeCount > closeCountBefore) {
-					throw transportError(error.cause, to.text);
-				}
+				const wasClosedByCaller = closeCount > closeCountBefore;
+				const mayRetry = request.isRead && attempts < staleAttemptsMax && !wasClosedByCaller;
+				if (!mayRetry) throw transportError(error.cause, to.text);
 			}
 		}
 	};
@@ -138,7 +139,8 @@ async function followRedirects(
 
 		const next = redirectedAddress(to, request, response);
 		if (next === undefined) {
-			if (headers === request.headers || !requiresToken(response)) return response;
+			const wereCredentialsWithheld = headers !== request.headers;
+			if (!wereCredentialsWithheld || !requiresToken(response)) return response;
 			response.cancel();
 			throw tokenWithheldError(from, to);
 		}
@@ -157,6 +159,7 @@ function requiresToken({ status, headers }: StreamedAnswer): boolean {
 /** Signals that the agent closed a keep-alive connection just as it was being reused. */
 class StaleConnectionError extends Error {}
 
+/** Makes a single attempt to send a request, and resolves when the response headers have arrived. */
 function sendOnce(
 	start: typeof httpRequest,
 	agent: Agent,
@@ -198,13 +201,12 @@ function sendOnce(
 		outgoing.on("error", (error) => {
 			if (hasResponse) return;
 			limits.stop();
-			const isStale =
-				limits.failure() === undefined && outgoing.reusedSocket && /^E(?:CONNRESET|PIPE)$/.test(errorCode(error) ?? "");
-			reject(
-				isStale
-					? new StaleConnectionError("kept connection closed", { cause: error })
-					: (limits.failure() ?? transportError(error, address.text)),
-			);
+
+			const abortReason = limits.failure();
+			const isStale = outgoing.reusedSocket && /^E(?:CONNRESET|PIPE)$/.test(errorCode(error) ?? "");
+			if (abortReason !== undefined) reject(abortReason);
+			else if (isStale) reject(new StaleConnectionError("kept connection closed", { cause: error }));
+			else reject(transportError(error, address.text));
 		});
 
 		outgoing.end(request.body);
@@ -215,6 +217,7 @@ function sendOnce(
 interface Limits {
 	/** Returns the reason why the request was aborted, or undefined if it was not. */
 	failure(): DiscoError | undefined;
+	/** Cancels the timeouts and stops listening to the caller's signal. */
 	stop(): void;
 }
 
@@ -265,6 +268,7 @@ async function* readBody(incoming: IncomingMessage, address: AgentAddress, limit
 		limits.stop();
 	}
 
+	// An aborted response can end without an error, and must not be mistaken for a complete one.
 	const failure = limits.failure();
 	if (failure !== undefined) throw failure;
 }

@@ -4,12 +4,22 @@ import { connect, createServer, type Socket } from "node:net";
 import { createInterface } from "node:readline";
 
 /**
- * The messages that the container holding the volume exchanges with the others (docs/internals/handover.md). The other
- * end may be a different release, so a message must never change its meaning, and unknown messages are ignored.
+ * The messages between the container that holds the volume (the holder) and the others (docs/internals/handover.md).
+ * The other end may be a different release, so a message must never change its meaning, and unknown messages are
+ * ignored.
+ *
+ * - `holder ID NETWORK`: the holder introduces itself.
+ * - `successor`: a newer container intends to take over, and is checking its options.
+ * - `release`: the newer container asks the holder to stop its programs and release the volume.
+ * - `listening`: the holder's HAProxy accepts connections.
+ * - `stopped`: an older container's HAProxy no longer accepts connections.
  */
 type MessageType = "holder" | "successor" | "release" | "listening" | "stopped";
 
-/** A connection to another container. Each line is a message type followed by its arguments. */
+/**
+ * A connection to another container. Each line is a message type followed by its arguments. `onChange` is called when a
+ * message arrives or the connection closes.
+ */
 export class Peer {
 	readonly #socket: Socket;
 	readonly #received = new Map<string, readonly string[]>();
@@ -50,7 +60,10 @@ export function connectToHolder(path: string, onChange: () => void): Peer {
 	return new Peer(connect(path), onChange);
 }
 
-/** Accepts connections from the other containers. Only the holder of the volume's lock may call this. */
+/**
+ * Accepts connections from the other containers, and calls `greet` for each. Only the holder of the volume's lock may
+ * call this.
+ */
 export async function acceptVisitors(path: string, greet: (visitor: Peer) => void, onChange: () => void) {
 	const visitors = new Set<Peer>();
 

@@ -1,7 +1,10 @@
 import { DiscoError } from "../../lib/errors.ts";
 import type { Environment } from "../child.ts";
 
-/** Variables whose defaults could let in clients that were blocked before, each with the consequence of dropping it. */
+/**
+ * Variables that protect routes, each with the consequence of dropping it. Without them, clients that were blocked
+ * before might be let in.
+ */
 const protectiveVariables: Readonly<Record<string, string>> = {
 	DISCO_TRUSTED_PROXIES: "all clients of a proxy would appear to have that proxy's address",
 	DISCO_BALANCER_BIND: "the routes would be served on all addresses",
@@ -13,8 +16,9 @@ const protectiveVariables: Readonly<Record<string, string>> = {
 };
 
 /**
- * Returns the names of the variables that the previous container had (`NAME=value`) and this one lacks. Setting a
- * variable to an empty value drops it on purpose. Error: `OPTION_INVALID` if dropping a variable could expose a route.
+ * Returns the names of the variables that the previous container had (`previous` lists them as `NAME=value`) and that
+ * are missing from `env`. A variable that is set to an empty value was dropped on purpose, so it does not count. Error:
+ * `OPTION_INVALID` if dropping a variable could expose a route.
  */
 export function checkDroppedVariables(previous: readonly string[], env: Environment): readonly string[] {
 	const names = previous.flatMap((entry) => /^(\w+)=./s.exec(entry)?.[1] ?? []);
@@ -22,7 +26,10 @@ export function checkDroppedVariables(previous: readonly string[], env: Environm
 
 	const reasons = new Map(Object.entries(protectiveVariables));
 	if (env["DISCO_LABELS"]?.toLowerCase().includes("nginx-proxy"))
-		reasons.set("DISCO_CERTIFICATES", "hosts that nginx-proxy's files protect would be served");
+		reasons.set(
+			"DISCO_CERTIFICATES",
+			"hosts that are protected by nginx-proxy's files would be served without that protection",
+		);
 
 	const problems = dropped
 		.filter((name) => reasons.has(name))

@@ -5,16 +5,21 @@ import { writeFileAtomic } from "../../lib/node/index.ts";
 import { containerIdIn } from "../../lib/node/own-container.ts";
 
 /**
- * Returns the container's short ID, which Docker and Podman include in the paths of its mounts. With other engines the
- * ID is random, so each start counts as a new container.
+ * Returns the container's short ID, which Docker and Podman include in the paths of its mounts. With other engines, it
+ * returns a random ID, so each start counts as a new container.
  */
 export function containerId(mountInfo: string): string {
 	return containerIdIn(mountInfo)?.slice(0, 12) ?? randomBytes(6).toString("hex");
 }
 
 /**
- * Records which containers have used the volume. Their order decides which one is newer, because clocks can be wrong
- * after a reboot.
+ * Records which containers have used the volume, in three kinds of files:
+ *
+ * - `order` lists the containers in the order in which they first held the volume. This order decides which container
+ *   is newer, because clocks can be wrong after a reboot.
+ * - `last` names the most recent holder.
+ * - `trial-ID` exists while a container has started a takeover but not completed it, and contains the error if the
+ *   takeover failed.
  */
 export class History {
 	readonly #id: string;
@@ -29,6 +34,7 @@ export class History {
 		this.#trialFile = join(dir, `trial-${id}`);
 	}
 
+	/** Returns whether this container is newer than `other`. A container that has never held the volume is the newest. */
 	isNewerThan(other: string): boolean {
 		const order = this.#order();
 		return !order.includes(this.#id) || order.indexOf(this.#id) > order.indexOf(other);
@@ -43,7 +49,7 @@ export class History {
 		return this.#order().includes(this.#id) && readOrEmpty(this.#lastFile) !== this.#id;
 	}
 
-	/** Only the holder of the volume's lock may call this. */
+	/** Records this container as the holder. Only the holder of the volume's lock may call this. */
 	async recordHolder(): Promise<void> {
 		const order = this.#order();
 		if (readOrEmpty(this.#lastFile) !== this.#id) await writeFileAtomic(this.#lastFile, this.#id, { mode: 0o600 });
@@ -51,18 +57,20 @@ export class History {
 			await writeFileAtomic(this.#orderFile, [...order, this.#id].join("\n"), { mode: 0o600 });
 	}
 
-	/** Whether this container has started to replace another one, and has not served since. */
+	/** Whether this container has started to take over from another one, and has not served since. */
 	get isOnTrial(): boolean {
 		return existsSync(this.#trialFile);
 	}
 
 	/**
-	 * Why this container's programs failed after the other container had stopped its own, or empty if they did not fail.
+	 * The error with which this container's takeover failed after the other container had stopped its programs, or an
+	 * empty string if there was none.
 	 */
 	get failure(): string {
 		return readOrEmpty(this.#trialFile);
 	}
 
+	/** Records that a takeover has started or, with `failure`, that it has failed. */
 	recordTrial(failure = ""): void {
 		writeFileSync(this.#trialFile, failure);
 	}

@@ -10,11 +10,13 @@ import { acceptVisitors, connectToHolder, type Peer } from "./channel.ts";
 import { History } from "./history.ts";
 
 const pollMs = 100;
-/** A replaced container waits this long before it takes a free volume, to give the newer container the first chance. */
+/**
+ * A replaced container waits this long before it takes a free volume, so that the newer container can take it first.
+ */
 const yieldMs = 3_000;
 /**
- * How long to wait for a successor, because `docker stop` may follow `docker run` before the new container has
- * connected.
+ * How long a stopping holder waits for a successor to announce itself, because `docker stop` may follow `docker run`
+ * before the new container has connected.
  */
 const successorWaitMs = 1_000;
 const replyTimeoutMs = 5_000;
@@ -23,12 +25,13 @@ const replyTimeoutMs = 5_000;
 export interface Turn {
 	/** Aborted when the turn ends. The reason is `handoverReason` if another container takes over. */
 	readonly stop: AbortSignal;
-	/** Whether this container is replacing another one, which resumes if `serve` fails. */
+	/** Whether this container is taking over from another one. If `serve` fails, the other container resumes. */
 	readonly isTrial: boolean;
 	/** Called when this container's HAProxy is listening. Resolves once the previous ones have stopped listening. */
 	readonly onListening: () => Promise<void>;
 }
 
+/** The container in which this process runs, and the operations that `Turns` needs from it. */
 export interface Container {
 	readonly id: string;
 	/** Identifies the container's network namespace. */
@@ -40,7 +43,7 @@ export interface Container {
 	 * Fails if the container's options are invalid. `previous` is the ID of the last holder. Does not change any data.
 	 */
 	readonly check: (previous: string) => Promise<void>;
-	/** Runs the programs. It leaves HAProxy running, under the control of `haproxies`. */
+	/** Runs the programs until the turn ends. It leaves HAProxy running, under the control of `haproxies`. */
 	readonly serve: (turn: Turn) => Promise<void>;
 	readonly clock: Clock;
 	readonly log: (line: string) => void;
@@ -48,11 +51,15 @@ export interface Container {
 }
 
 /**
- * Lets the containers that share a volume take turns. Only the holder of the volume's lock runs programs
- * (docs/internals/handover.md).
+ * Lets the containers that share a volume take turns (docs/internals/handover.md). Only the holder of the volume's lock
+ * runs programs.
+ *
+ * A newer container checks its options, and then asks the holder to release the volume. The previous holder stops its
+ * programs, but its HAProxy keeps serving until the new one is listening. It then stands by, and takes the volume back
+ * if the newer container exits.
  */
 export class Turns {
-	/** Whether a newer container is serving. */
+	/** Whether this container is idle because a newer one is serving. */
 	isIdle = false;
 	readonly #container: Container;
 	readonly #history: History;
@@ -60,6 +67,7 @@ export class Turns {
 	readonly #events = new EventEmitter();
 	readonly #emitChange = () => void this.#events.emit("change");
 	#isChecked = false;
+	// Until this time, the container does not take the volume even if it is free.
 	#yieldsUntilMs = 0;
 
 	constructor(container: Container) {
@@ -70,13 +78,15 @@ export class Turns {
 	}
 
 	/**
-	 * Resolves after `stop`, when no other container needs this one's listeners. Errors: `HANDOVER_FAILED`, and those of
+	 * Resolves after `stop`, once this container's HAProxy has stopped listening. Errors: `HANDOVER_FAILED`, and those of
 	 * `serve`.
 	 */
 	async run(): Promise<void> {
 		const { dir, clock, stop } = this.#container;
 		mkdirSync(dir, { recursive: true, mode: 0o700 });
 
+		// A container whose takeover did not complete waits longest, so that the one that served before gets the volume
+		// first.
 		if (this.#history.isOnTrial) this.#yield(2 * yieldMs);
 		else if (this.#history.isReplaced) this.#yield(yieldMs);
 
@@ -110,6 +120,7 @@ export class Turns {
 		else await this.#standBy(holder, other);
 	}
 
+	/** Announces this container as the successor, checks its options, and asks the holder to release the volume. */
 	async #replace(holder: Peer, other: string, otherNetwork: string | undefined): Promise<void> {
 		const { network, log, stop } = this.#container;
 		// Do not try again after a failure. Docker restarts a failed container, and every new attempt would restart the
@@ -129,6 +140,7 @@ export class Turns {
 		this.#yield(0);
 	}
 
+	/** Waits while a newer container holds the volume. Our HAProxy keeps serving until the holder's is listening. */
 	async #standBy(holder: Peer, other: string): Promise<void> {
 		const { haproxies, log } = this.#container;
 		const isOver = () => !holder.isOpen || this.#isDone();
@@ -143,9 +155,11 @@ export class Turns {
 			this.isIdle = false;
 		}
 
+		// If our HAProxy is still serving, the holder has failed to start, so take the volume back immediately.
 		this.#yield(haproxies.isListening ? 0 : yieldMs);
 	}
 
+	/** Checks this container's options, unless they have already passed. */
 	async #check(): Promise<void> {
 		if (this.#isChecked) return;
 		await this.#container.check(this.#history.lastHolder).catch((error: unknown) => {
@@ -154,6 +168,7 @@ export class Turns {
 		this.#isChecked = true;
 	}
 
+	/** Takes the volume's lock and serves. Returns immediately if another container holds the lock. */
 	async #serveIfFree(): Promise<void> {
 		const { dir, log } = this.#container;
 		const history = this.#history;
@@ -190,11 +205,14 @@ export class Turns {
 
 		const end = new AbortController();
 		const endWhenDue = async () => {
+			// After a stop signal, give a successor time to connect, and then to finish its checks and request the release.
 			await this.#waitUntil(() => isReleaseRequested() || stop.aborted);
 			await this.#waitUntil(hasSuccessor, successorWaitMs);
 			await this.#waitUntil(() => isReleaseRequested() || !hasSuccessor(), replyTimeoutMs);
 			if (hasSuccessor()) log("handing over to a new container");
 
+			// It is also a handover if the successor has disconnected after its request, or if our own takeover is
+			// incomplete. In both cases, a container is expected to continue serving.
 			const isHandover = hasSuccessor() || !stop.aborted || this.#history.isOnTrial;
 			end.abort(isHandover ? handoverReason : undefined);
 		};
@@ -204,6 +222,7 @@ export class Turns {
 			this.#history.endTrial();
 			for (const visitor of visitors.all()) visitor.send("listening");
 			await haproxies.stopListening();
+			// Wait until the older containers have closed their listeners. A successor has none to close.
 			await this.#waitUntil(
 				() => visitors.all().every((each) => each.received("stopped") ?? each.received("successor")),
 				replyTimeoutMs,
@@ -219,6 +238,7 @@ export class Turns {
 		}
 	}
 
+	/** Returns whether the container was told to stop, and its HAProxy is no longer listening. */
 	#isDone(): boolean {
 		return this.#container.stop.aborted && !this.#container.haproxies.isListening;
 	}
@@ -246,6 +266,6 @@ export class Turns {
 function handoverError(reason: string): DiscoError {
 	return new DiscoError(
 		"HANDOVER_FAILED",
-		`failed to take over: ${reason}. The old container keeps serving; remove this one, and start a new one with the problem fixed`,
+		`failed to take over: ${reason}. The old container keeps serving; remove this container, fix the problem, and start a new one`,
 	);
 }

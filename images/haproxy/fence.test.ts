@@ -16,7 +16,7 @@ function attachedFence(isCluster = false) {
 	/** The IDs of the containers whose servers are in maintenance. */
 	const disabled = new Set<string>();
 	const haproxy = { containers: [shop, blog], silentFor: undefined as RegExp | undefined };
-	const ask = async (command: string) => {
+	const sendCommand = async (command: string) => {
 		if (haproxy.silentFor?.test(command)) throw new DiscoError("HAPROXY_UNREACHABLE", "cut off", { retryable: true });
 
 		for (const [, id = ""] of command.matchAll(/\/(\w+)\S* state maint/g)) disabled.add(id);
@@ -26,7 +26,7 @@ function attachedFence(isCluster = false) {
 		return command === "show servers state" ? `1\n${rows.join("")}\n` : "\n";
 	};
 	const log = vi.fn();
-	const fence = new Fence({ clock, isCluster, ask, stopServing, log });
+	const fence = new Fence({ clock, isCluster, sendCommand, stopServing, log });
 	fence.containersChanged([shop, blog]);
 	fence.confirmed();
 	fence.balancerAttached(kill);
@@ -78,7 +78,10 @@ test.each([/^show servers/, /^set server/])("retries until HAProxy replies to %s
 	fence.containersChanged([blog]);
 	fence.confirmed();
 	await clock.advanceAsync(60_000);
-	expect([[...disabled], log.mock.calls]).toEqual([[], [["failed to guard HAProxy: cut off; retrying"]]]);
+	expect([[...disabled], log.mock.calls]).toEqual([
+		[],
+		[["failed to disable HAProxy's servers for stopped containers: cut off; retrying"]],
+	]);
 
 	haproxy.silentFor = undefined;
 	await clock.advanceAsync(1_000);

@@ -5,31 +5,48 @@ import { StaleServers, type StaleServersDependencies } from "./stale-servers.ts"
 
 /** A balancer that has not confirmed a change within this time is considered hung. */
 const hangMs = 30_000;
-/** How long HAProxy may keep serving routes that could be out of date. */
+/** How long HAProxy may keep serving without a balancer, if its routes could be out of date. */
 const unattendedMs = 300_000;
-/** Released endpoints are guarded for this long after the balancer has confirmed the last change. */
+/**
+ * The servers at released endpoints are kept disabled for this long after the balancer has confirmed the last change.
+ */
 const forgetMs = 12_000;
 
+/**
+ * The fence's timers.
+ *
+ * - `kill`: kills a balancer that has not confirmed a change.
+ * - `stop`: closes the ports of an HAProxy that has no balancer.
+ * - `forget`: stops watching the released endpoints.
+ */
 type TimerName = "kill" | "stop" | "forget";
 
 export interface FenceDependencies extends StaleServersDependencies {
 	/** Whether routes can also change on other machines, where this process cannot see the change. */
 	readonly isCluster: boolean;
+	/** Closes HAProxy's ports. */
 	readonly stopServing: () => Promise<void>;
 }
 
 /**
  * Keeps HAProxy away from the addresses of stopped containers without waiting for the balancer, which may be busy or
  * down. Docker reassigns such an address to the next container, which would then receive another site's requests.
+ *
+ * An endpoint (`ADDRESS:PORT`) is "released" when its container goes away. The fence disables HAProxy's servers at that
+ * endpoint until the balancer has caught up.
  */
 export class Fence {
 	readonly #dependencies: FenceDependencies;
-	/** The endpoint of each usable container, keyed by its identity and labels. */
+	/**
+	 * The service ID and endpoint of each usable container. The key includes the labels, so a container whose labels
+	 * change counts as a new owner of its endpoint.
+	 */
 	#owned: ReadonlyMap<string, { readonly id: string; readonly endpoint: string }> = new Map();
-	/** Endpoints that HAProxy may still use for a previous owner. */
+	/** Disables the servers at endpoints that HAProxy may still use for a previous owner. */
 	readonly #stale: StaleServers;
-	/** Set while a balancer controls HAProxy. */
+	/** Kills the balancer. Set only while a balancer controls HAProxy. */
 	#killBalancer: (() => void) | undefined;
+	// Whether the balancer has handled the latest list of containers.
 	#isConfirmed = true;
 	readonly #timers = new Map<TimerName, Timer>();
 
@@ -38,8 +55,9 @@ export class Fence {
 		this.#stale = new StaleServers(dependencies);
 	}
 
+	/** Releases the endpoints that no longer belong to the same container. */
 	containersChanged(services: readonly ContainerService[]): void {
-		// `disco deploy` lets the balancer use a container that Docker still reports as `starting`.
+		// A container that is still starting counts as usable, because `disco deploy` lets the balancer use it.
 		const usable = services.filter(({ status, isStarting }) => status !== "critical" || isStarting);
 		const owned = new Map(
 			usable.map(({ id, address, port, meta }) => [
@@ -56,12 +74,13 @@ export class Fence {
 		this.#update();
 	}
 
-	/** Called when the balancer has received the latest list of containers. */
+	/** Called when the balancer has handled the latest list of containers. */
 	confirmed(): void {
 		this.#isConfirmed = true;
 		if (this.#killBalancer !== undefined) this.#update();
 	}
 
+	/** Called when a balancer has taken control of HAProxy. `kill` is used if that balancer hangs. */
 	balancerAttached(kill: () => void): void {
 		this.#killBalancer = kill;
 		this.#cancel("kill", "stop");
@@ -78,14 +97,16 @@ export class Fence {
 		this.#stale.close();
 	}
 
+	/** Starts and cancels the timers to match the current state. */
 	#update(): void {
 		this.#cancel("forget");
 
 		if (this.#killBalancer === undefined) {
-			if (this.#dependencies.isCluster || !this.#isConfirmed)
-				this.#schedule("stop", unattendedMs, this.#dependencies.stopServing);
+			// Without a balancer, the routes go out of date after a local change, or at any time in a cluster.
+			const mayBeOutdated = this.#dependencies.isCluster || !this.#isConfirmed;
+			if (mayBeOutdated) this.#schedule("stop", unattendedMs, this.#dependencies.stopServing);
 		} else if (this.#isConfirmed) {
-			// The balancer may already have enabled a server for the new owner.
+			// The balancer knows the new owners and may already have enabled servers for them, which must not be disabled.
 			for (const { id, endpoint } of this.#owned.values()) this.#stale.handOver(endpoint, id);
 			this.#cancel("kill", "stop");
 			this.#forgetSoon();
@@ -123,5 +144,6 @@ export class Fence {
 		}
 	}
 
-	readonly #logFailure = (error: unknown) => this.#dependencies.log(`failed to guard HAProxy: ${errorMessage(error)}`);
+	readonly #logFailure = (error: unknown) =>
+		this.#dependencies.log(`failed to keep HAProxy from serving outdated routes: ${errorMessage(error)}`);
 }

@@ -8,7 +8,7 @@ import type { HaproxySystem } from "./system.ts";
 export const haproxySocket = `${edgeBalancerDir}/run/haproxy.sock`;
 const masterSocket = `${edgeBalancerDir}/run/master.sock`;
 
-/** Generous, because thousands of certificates take a long time to load on a small machine. */
+/** The timeout is generous, because thousands of certificates take a long time to load on a small machine. */
 const startTimeoutMs = 300_000;
 const reloadTimeoutMs = 60_000;
 const pollMs = 100;
@@ -16,7 +16,10 @@ const pollMs = 100;
 const signalMs = 100;
 /** Time to wait after the last request, because the rest of its response may still be in HAProxy's buffers. */
 const quietMs = 1_000;
-/** Grace period for WebSockets. They never close by themselves, and their clients will reconnect. */
+/**
+ * Grace period for WebSockets and TCP connections. They may never close by themselves, and their clients will
+ * reconnect.
+ */
 const tunnelMs = 3_000;
 
 export interface ProcessesDependencies {
@@ -35,8 +38,9 @@ interface Master {
 }
 
 /**
- * Owns the HAProxy processes of this container, so that they outlive the balancer. The current one belongs to the
- * running balancer. A retired one serves its last routes until a successor has taken over its listeners.
+ * Owns the HAProxy processes of this container, so that they outlive the balancer. The "current" process belongs to the
+ * running balancer. When that balancer exits, the process is "retired": it keeps serving its last routes until a
+ * successor has taken over its listeners.
  */
 export class HaproxyProcesses {
 	readonly #socketPrefix: string;
@@ -55,6 +59,7 @@ export class HaproxyProcesses {
 	 */
 	async start({ argv: [program = "", ...args], env }: HaproxyCommand, isQuiet: boolean): Promise<AbortSignal> {
 		const { client, system } = this.#dependencies;
+		// With -x, HAProxy takes over the listening sockets of a running HAProxy, so that no connection is refused.
 		const takeover = (await system.accepts(haproxySocket)) ? ["-x", haproxySocket] : [];
 
 		const exited = new AbortController();
@@ -63,7 +68,10 @@ export class HaproxyProcesses {
 		);
 		const master = { pid, exited: exited.signal, socket: masterSocket, isListening: true };
 		this.#current = master;
-		exited.signal.addEventListener("abort", () => this.#retired.delete(master) && system.remove(master.socket));
+		exited.signal.addEventListener("abort", () => {
+			const wasRetired = this.#retired.delete(master);
+			if (wasRetired) system.remove(master.socket);
+		});
 
 		try {
 			// Match on the PID, because the previous master may still own this socket and would report that its own start
@@ -118,8 +126,9 @@ export class HaproxyProcesses {
 	}
 
 	/**
-	 * Resolves when no request is in progress; `docker stop -t` sets the time limit. After a handover it also waits for
-	 * TCP connections. Without a successor it does not, because the ports stay closed while it waits.
+	 * Closes the listeners, and resolves when no request is in progress. The only time limit is that of `docker stop -t`.
+	 * After a handover, it also waits for TCP connections to close. Without a successor, they get only a short grace
+	 * period, because the ports stay closed while it waits.
 	 */
 	async drain(): Promise<void> {
 		await this.stopListening();
@@ -138,6 +147,7 @@ export class HaproxyProcesses {
 		};
 
 		for (const { socket, exited } of this.#retired) {
+			// Wait until the process has exited, or has been idle for `quietMs`.
 			for (let lastBusyMs = clock.monotonicMs(); !exited.aborted && clock.monotonicMs() - lastBusyMs < quietMs; ) {
 				if (await isBusy(socket)) lastBusyMs = clock.monotonicMs();
 				await pause(pollMs, clock);

@@ -3,18 +3,20 @@ import { type Clock, pause } from "../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import { isNotListening } from "../../lib/haproxy/index.ts";
 
-/** Docker needs about this long to start another container. */
+/** The interval between polls. Docker needs about this long to start another container at a released address. */
 const pollMs = 250;
-/** Limits the read rate. With thousands of servers, the pause between polls grows accordingly. */
+/**
+ * Limits how fast HAProxy's server list is read. With thousands of servers, the pause between polls grows accordingly.
+ */
 const bytesPerMs = 500;
 /**
  * The timeout starts short so that a lost reply is retried quickly, and grows so that a busy HAProxy eventually gets
  * enough time.
  */
 const replyTimeout = { firstMs: 1_000, maxMs: 16_000 };
-/** A reload can cut a connection off, so only repeated failures are logged. */
+/** A failure is logged only after this many in a row, because a reload can cut off a single connection. */
 const failuresToLog = 3;
-/** The bit of `srv_admin_state` that `state maint` sets. */
+/** The bit of `srv_admin_state` that the command `set server ... state maint` sets. */
 const maintenanceBit = 1;
 /**
  * Matches the suffix that follows the service ID in the name of a route's server (template/balancer/proxy/backends.ts).
@@ -24,11 +26,11 @@ const serverNameSuffix = /^(?:\.checked\d*)?\.[0-9a-f]{8}$/;
 export interface StaleServersDependencies {
 	readonly clock: Clock;
 	/** Sends a command to HAProxy's Runtime API. Errors: those of `HaproxyClient`. */
-	readonly ask: (command: string, timeoutMs: number) => Promise<string>;
+	readonly sendCommand: (command: string, timeoutMs: number) => Promise<string>;
 	readonly log: (line: string) => void;
 }
 
-/** An endpoint that has lost its owner. */
+/** The state of a released endpoint: an `ADDRESS:PORT` whose container has gone away. */
 interface Release {
 	/** The IDs of the services that used to own the endpoint. */
 	readonly previousIds: Set<string>;
@@ -46,13 +48,14 @@ interface Release {
 export class StaleServers {
 	readonly #dependencies: StaleServersDependencies;
 	readonly #releases = new Map<string, Release>();
-	/** Set while the loop is running. Aborting it cuts short the pause between two rounds. */
+	/** Set while the polling loop is running. Aborting it cuts short the pause between two polls. */
 	#wake: AbortController | undefined;
 
 	constructor(dependencies: StaleServersDependencies) {
 		this.#dependencies = dependencies;
 	}
 
+	/** Records that a service no longer owns the endpoint, and starts disabling the servers there. */
 	release(endpoint: string, serviceId: string): void {
 		const previousIds = new Set(this.#releases.get(endpoint)?.previousIds).add(serviceId);
 		this.#releases.set(endpoint, { previousIds, isHandedOver: false, wasDisabled: false });
@@ -92,7 +95,8 @@ export class StaleServers {
 		let failures = 0;
 
 		while (this.#releases.size > 0) {
-			if (this.#wake?.signal.aborted !== false) this.#wake = new AbortController();
+			// An aborted signal has already ended a pause, so the next pause needs a new one.
+			if (this.#wake === undefined || this.#wake.signal.aborted) this.#wake = new AbortController();
 
 			let readBytes = 0;
 			try {
@@ -100,8 +104,9 @@ export class StaleServers {
 				failures = 0;
 			} catch (error) {
 				if (errorCode(error) === "HAPROXY_TIMEOUT") timeoutMs = timeout.nextMs();
+				// An HAProxy that is not running has no servers to disable, so that is not a failure.
 				if (!isNotListening(error) && ++failures === failuresToLog)
-					log(`failed to guard HAProxy: ${errorMessage(error)}; retrying`);
+					log(`failed to disable HAProxy's servers for stopped containers: ${errorMessage(error)}; retrying`);
 			}
 
 			await pause(Math.max(pollMs, readBytes / bytesPerMs), clock, this.#wake.signal);
@@ -111,22 +116,27 @@ export class StaleServers {
 
 	/**
 	 * Disables the stale servers, and returns the size of HAProxy's server list in bytes. Errors: `HAPROXY_REFUSED`, and
-	 * those of `ask`.
+	 * those of `sendCommand`.
 	 */
 	async #disable(timeoutMs: number): Promise<number> {
 		const ask = async (command: string, expected: RegExp) => {
-			const reply = await this.#dependencies.ask(command, timeoutMs);
+			const reply = await this.#dependencies.sendCommand(command, timeoutMs);
 			if (expected.test(reply)) return reply;
-			throw new DiscoError("HAPROXY_REFUSED", `refused "${command}": ${reply.split("\n")[0]}`);
+			throw new DiscoError("HAPROXY_REFUSED", `HAProxy rejected "${command}": ${reply.split("\n")[0]}`);
 		};
 
+		// Endpoints that are released during this poll may be missed, so only the current ones are marked as disabled
+		// below.
 		const pending = [...this.#releases.values()];
 
+		// The reply starts with its format version, followed by one line of space-separated columns per server.
 		const state = await ask("show servers state", /^1\n/);
 		for (const row of state.split("\n")) {
 			const { 1: backend, 3: server = "", 4: address, 6: adminState, 18: port } = row.split(" ");
-			if (Number(adminState) & maintenanceBit || !this.#isStale(`${address}:${port}`, server)) continue;
-			// The balancer may have removed the server meanwhile.
+			const isDisabled = (Number(adminState) & maintenanceBit) !== 0;
+			if (isDisabled || !this.#isStale(`${address}:${port}`, server)) continue;
+
+			// "No such server" is fine, because the balancer may have removed the server meanwhile.
 			await ask(`set server ${backend}/${server} state maint`, /^\n|^No such (?:server|backend)/);
 		}
 
@@ -134,6 +144,7 @@ export class StaleServers {
 		return state.length;
 	}
 
+	/** Returns whether the server with this name and endpoint belongs to a previous owner of the endpoint. */
 	#isStale(endpoint: string, server: string): boolean {
 		const release = this.#releases.get(endpoint);
 		if (release === undefined) return false;

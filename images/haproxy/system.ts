@@ -9,14 +9,14 @@ import { copyUnlessRoutine } from "../edge-log.ts";
 /** The operations on processes and socket files that `HaproxyProcesses` needs from the operating system. */
 export interface HaproxySystem {
 	/**
-	 * Starts a master and returns its PID. `onExit` receives its signal or exit code, after its workers have been killed
-	 * too.
+	 * Starts an HAProxy master process and returns its PID. When it exits, its workers are killed, and then `onExit` is
+	 * called with its signal or exit code. With `isQuiet`, routine lines are left out of its log.
 	 */
 	spawn(command: HaproxyCommand, isQuiet: boolean, onExit: (reason: string) => void): Promise<number>;
 	signal(pid: number, signal: "SIGUSR1" | "SIGKILL"): void;
 	/** Returns whether a process is listening on this socket. */
 	accepts(socket: string): Promise<boolean>;
-	/** Does nothing if the socket does not exist. */
+	/** Renames a socket file. Does nothing if the file does not exist. */
 	move(socket: string, to: string): void;
 	remove(socket: string): void;
 }
@@ -24,7 +24,8 @@ export interface HaproxySystem {
 export const nodeHaproxySystem: HaproxySystem = {
 	async spawn({ argv: [program = "", ...args], env }, isQuiet, onExit) {
 		const child = spawn(program, args, {
-			// A single malloc arena saves memory in Node, but would make HAProxy's threads wait for each other.
+			// Do not pass on MALLOC_ARENA_MAX. A single malloc arena saves memory in Node, but would make HAProxy's threads
+			// wait for each other.
 			env: { ...env, MALLOC_ARENA_MAX: undefined },
 			stdio: ["ignore", "inherit", isQuiet ? "pipe" : "inherit"],
 			detached: true,
@@ -34,7 +35,7 @@ export const nodeHaproxySystem: HaproxySystem = {
 
 		const pid = child.pid as number;
 		child.once("exit", (code, signal) => {
-			// A worker without its master would keep the ports, and serve old routes.
+			// Kill the workers too, because a worker without its master would keep the ports and serve old routes.
 			signalGroup(pid, "SIGKILL");
 			onExit(signal ?? `code ${code}`);
 		});

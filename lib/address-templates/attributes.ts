@@ -11,13 +11,18 @@ function netmask(address: InterfaceAddress): bigint {
 const allOnes = (address: InterfaceAddress) => (1n << BigInt(bitWidth(address))) - 1n;
 const networkAddress = (address: InterfaceAddress) => address.value & netmask(address);
 const lastAddress = (address: InterfaceAddress) => networkAddress(address) | (allOnes(address) ^ netmask(address));
-/** Returns whether the network has only one or two addresses, in which case all of them are usable (RFC 3021). */
-const isTiny = (address: InterfaceAddress) => address.prefixLength >= bitWidth(address) - 1;
+/**
+ * Returns whether the network's first and last addresses are usable by hosts. IPv4 reserves them, except in networks
+ * of only one or two addresses (RFC 3021).
+ */
+const isTiny = (address: InterfaceAddress) => address.version === 6 || address.prefixLength >= bitWidth(address) - 1;
 
+/** Formats `value` as an address of the same IP version as `address`. */
 function formatValue(address: InterfaceAddress, value: bigint): string {
 	return addressText({ version: address.version, value });
 }
 
+/** Formats `value` in CIDR notation. The prefix length is left out for a single address. */
 function formatWithPrefix(address: InterfaceAddress, value: bigint): string {
 	const { prefixLength } = address;
 	return `${formatValue(address, value)}${prefixLength === bitWidth(address) ? "" : `/${prefixLength}`}`;
@@ -31,26 +36,23 @@ function numericAttribute(version: 4 | 6, name: string): (address: InterfaceAddr
 	};
 }
 
+/** Returns the bytes of the address in decimal, separated by spaces: `10 0 0 1`. */
 function formatOctets(address: InterfaceAddress): string {
 	const bits = bitWidth(address);
 	return Array.from({ length: bits / 8 }, (_, at) => (address.value >> BigInt(bits - 8 * (at + 1))) & 0xffn).join(" ");
 }
 
-/** The attributes that `attr` and `join` can read from an address. */
+/** The attributes that the template functions `attr` and `join` can read from an address, named as in go-sockaddr. */
 export const attributes: Readonly<Record<string, (address: InterfaceAddress) => string>> = {
 	address: (address) => formatValue(address, address.value),
 	binary: (address) => address.value.toString(2).padStart(bitWidth(address), "0"),
 	broadcast: (address) => formatValue(address, lastAddress(address)),
 	first_usable: (address) =>
-		formatValue(
-			address,
-			isTiny(address) || address.version === 6 ? networkAddress(address) : networkAddress(address) + 1n,
-		),
+		formatValue(address, isTiny(address) ? networkAddress(address) : networkAddress(address) + 1n),
 	flags: ({ flags }) => flags.join("|"),
 	hex: (address) => address.value.toString(16).padStart(bitWidth(address) / 4, "0"),
 	host: (address) => formatValue(address, address.value),
-	last_usable: (address) =>
-		formatValue(address, isTiny(address) || address.version === 6 ? lastAddress(address) : lastAddress(address) - 1n),
+	last_usable: (address) => formatValue(address, isTiny(address) ? lastAddress(address) : lastAddress(address) - 1n),
 	mask_bits: ({ prefixLength }) => String(prefixLength),
 	name: ({ name }) => name,
 	netmask: (address) => formatValue(address, netmask(address)),
@@ -70,8 +72,12 @@ export function compareNetworkSize(one: InterfaceAddress, other: InterfaceAddres
 }
 
 /**
- * The operations of `math`, as in `math "address" "+1"`. They add an offset to the address or to its network, or apply
- * a mask to the address. Results beyond the last address wrap around.
+ * The operations of the template function `math`, as in `math "address" "+1"`.
+ *
+ * - `address` adds an offset to the address, and wraps around at the end of the address space.
+ * - `network` picks the address at an offset from the start of the network, or from its end if the offset is negative
+ *   (-1 is the last address). It wraps around within the network.
+ * - `mask` applies a prefix length to the address.
  */
 export const operations: Readonly<
 	Record<string, (address: InterfaceAddress, amount: bigint, isNegative: boolean) => InterfaceAddress>

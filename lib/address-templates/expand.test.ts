@@ -166,7 +166,7 @@ describe("templates in addresses", () => {
 		['{{ GetAllInterfaces | include "nam" "x" | attr "address" }}', /selector "nam" is not one of address, flag/],
 		['{{ GetAllInterfaces | include "name" "(" | attr "address" }}', /not a valid regular expression/],
 		['{{ GetAllInterfaces | attr "nope" }}', /attribute "nope" is not one of address/],
-		['{{ GetAllInterfaces | offset 99 | attr "address" }}', /greater than the number of addresses, 13/],
+		['{{ GetAllInterfaces | offset 99 | attr "address" }}', /greater than the number of addresses \(13\)/],
 		['{{ GetPrivateIP | attr "address" }}', /not a string/],
 		['{{ GetAllInterfaces | math "address" "1" | attr "address" }}', /expected \+N or -N/],
 		["{{ GetPrivateIP", /has \{\{ without \}\}/],

@@ -5,15 +5,18 @@ import { type InterfaceAddress, interfaceAddresses } from "./interface-address.t
 
 /**
  * Replaces each `{{ ... }}` in a string with information about this machine's addresses. The expressions are pipelines
- * of go-sockaddr functions, such as `{{ GetPrivateInterfaces | include "network" "10.0.0.0/8" | attr "address" }}`. A
- * string without expressions is returned unchanged.
+ * of go-sockaddr functions, such as `{{ GetPrivateInterfaces | include "network" "10.0.0.0/8" | attr "address"
+ * }}`. A string without expressions is returned unchanged. `knownAddresses` replaces the machine's addresses if it is
+ * given.
  *
- * Errors, which mention `key`: `CONFIG_INVALID` if a template is invalid, and `ADDRESS_NONE` if the result is empty.
+ * Errors: `CONFIG_INVALID` if a template is invalid, and `ADDRESS_NONE` if the result is empty. Their messages name the
+ * configuration key `key`.
  */
 export function expandAddresses(key: string, text: string, known?: readonly InterfaceAddress[]): string {
 	if (!text.includes("{{")) return text;
 
 	const addresses = known ?? interfaceAddresses();
+	// The pattern skips over quoted strings, because they may contain "}}".
 	const expanded = text
 		.replaceAll(/\{\{-?((?:"(?:[^"\\]|\\.)*"|`[^`]*`|[^"`])*?)-?\}\}/g, (_, expression: string) => {
 			try {
@@ -26,7 +29,7 @@ export function expandAddresses(key: string, text: string, known?: readonly Inte
 		})
 		.trim();
 
-	if (expanded.includes("{{")) throw configError(`${key}: "${text}" has {{ without }}`);
+	if (expanded.includes("{{")) throw configError(`${key}: "${text}" has a {{ without a matching }}`);
 	if (expanded === "") {
 		const all = addresses.map((each) => `${each.name} ${attributes["string"]?.(each)}`).join(", ");
 		throw new DiscoError("ADDRESS_NONE", `${key}: "${text}" selects no address; this machine has ${all || "none"}`);
@@ -42,6 +45,7 @@ function evaluate(expression: string, addresses: readonly InterfaceAddress[]): P
 	let value: PipeValue = addresses;
 	for (const [at, words] of parsePipeline(expression).entries()) {
 		const [name = "", ...rest] = words;
+		// In Go templates, "." is the input, which is the list of all addresses here.
 		if (name === "." && at === 0 && rest.length === 0) continue;
 
 		const templateFunction = Object.hasOwn(functions, name) ? functions[name] : undefined;
@@ -54,9 +58,8 @@ function evaluate(expression: string, addresses: readonly InterfaceAddress[]): P
 			throw new Error(`${name} needs addresses; begin with GetAllInterfaces | ${name}`);
 		}
 		if (rest.length !== templateFunction.words) {
-			throw new Error(
-				`${name} takes ${templateFunction.words === 1 ? "one argument" : `${templateFunction.words} arguments`}, not ${rest.length}`,
-			);
+			const expected = templateFunction.words === 1 ? "one argument" : `${templateFunction.words} arguments`;
+			throw new Error(`${name} takes ${expected}, not ${rest.length}`);
 		}
 		if (typeof value === "string") throw new Error(`${name} needs a list of addresses, not a string`);
 
@@ -77,9 +80,11 @@ function parsePipeline(expression: string): string[][] {
 	while (token.lastIndex < expression.length) {
 		const match = token.exec(expression);
 		if (match === null) throw new Error("only function calls, quoted strings and | are supported");
-		const [, quoted, raw, bar, word] = match;
-		if (bar === undefined) calls.at(-1)?.push(quoted === undefined ? (raw ?? word ?? "") : unquote(quoted));
-		else calls.push([]);
+
+		const [, quoted, backquoted, pipe, bareWord] = match;
+		if (pipe !== undefined) calls.push([]);
+		else if (quoted !== undefined) calls.at(-1)?.push(unquote(quoted));
+		else calls.at(-1)?.push(backquoted ?? bareWord ?? "");
 	}
 
 	if (calls.some((call) => call.length === 0)) throw new Error("a function is missing");

@@ -17,8 +17,10 @@ export interface TemplateFunction {
 	readonly run: (words: readonly string[], addresses: readonly InterfaceAddress[]) => PipeValue;
 }
 
+/** A selector of `include` and `exclude`, such as `"network"`. It turns its argument into a predicate for addresses. */
 type Selector = (word: string) => (address: InterfaceAddress) => boolean;
 
+/** Looks up a name, ignoring case and surrounding whitespace. `kind` describes the name in the error message. */
 function lookUp<Value>(table: Readonly<Record<string, Value>>, word: string, what: string): Value {
 	const key = word.trim().toLowerCase();
 	const found = Object.hasOwn(table, key) ? table[key] : undefined;
@@ -34,8 +36,9 @@ function compilePattern(word: string): RegExp {
 	}
 }
 
+/** The flags that `include "flags"` can test. As in go-sockaddr, `down` matches every interface. */
 const flags: Readonly<Record<string, (address: InterfaceAddress) => boolean>> = {
-	broadcast: ({ flags: own }) => own.includes("broadcast"),
+	broadcast: (address) => address.flags.includes("broadcast"),
 	down: () => true,
 	forwardable: isForwardable,
 	"global unicast": (address) =>
@@ -45,10 +48,12 @@ const flags: Readonly<Record<string, (address: InterfaceAddress) => boolean>> = 
 	"link-local unicast": (address) => isInAny(address, ["169.254.0.0/16", "fe80::/10"]),
 	loopback: (address) => address.flags.includes("loopback") || isInAny(address, ["127.0.0.0/8", "::1"]),
 	multicast: (address) => address.flags.includes("multicast") || isInAny(address, ["224.0.0.0/4", "ff00::/8"]),
-	"point-to-point": ({ flags: own }) => own.includes("point-to-point"),
+	"point-to-point": (address) => address.flags.includes("point-to-point"),
 	unspecified: (address) => isInAny(address, ["0.0.0.0", "::"]),
-	up: ({ flags: own }) => own.includes("up"),
+	up: (address) => address.flags.includes("up"),
 };
+
+/** The flags that describe an interface. The others describe an address. */
 const interfaceFlags = new Set(["broadcast", "down", "loopback", "multicast", "point-to-point", "up"]);
 
 /**
@@ -59,9 +64,11 @@ function selectByFlags(word: string): (address: InterfaceAddress) => boolean {
 	const named = word.split("|").map((name) => ({ name: name.trim().toLowerCase(), has: lookUp(flags, name, "flag") }));
 	const forInterface = named.filter(({ name }) => interfaceFlags.has(name));
 	const forAddress = named.filter(({ name }) => !interfaceFlags.has(name));
-	return (address) =>
-		(forInterface.length > 0 && forInterface.every(({ has }) => has(address))) ||
-		forAddress.some(({ has }) => has(address));
+
+	return (address) => {
+		const hasAllInterfaceFlags = forInterface.length > 0 && forInterface.every(({ has }) => has(address));
+		return hasAllInterfaceFlags || forAddress.some(({ has }) => has(address));
+	};
 }
 
 const selectors: Readonly<Record<string, Selector>> = {
@@ -101,7 +108,10 @@ type Compare = (one: InterfaceAddress, other: InterfaceAddress) => number;
 
 const compareValues = (one: bigint | string | number, other: bigint | string | number) =>
 	one < other ? -1 : one > other ? 1 : 0;
+
 const isPrivate = (address: InterfaceAddress) => isInAny(address, rfcNetworks["6890"] ?? []);
+
+/** The criteria of `sort`, in ascending order. `default` and `private` put the matching addresses first. */
 const comparisons: Readonly<Record<string, Compare>> = {
 	address: (one, other) => (one.version === other.version ? compareValues(one.value, other.value) : 0),
 	default: (one, other) => Number(other.isDefault) - Number(one.isDefault),
@@ -132,13 +142,14 @@ function sortAddresses(word: string, addresses: readonly InterfaceAddress[]): In
 	});
 }
 
+/** Implements `include` (`isIncluded` is true) and `exclude`. The arguments are the selector's name and its value. */
 function filterAddresses(
 	words: readonly string[],
 	addresses: readonly InterfaceAddress[],
 	isWanted: boolean,
 ): InterfaceAddress[] {
-	const [by = "", word = ""] = words;
-	const matches = lookUp(selectors, by, "selector")(word);
+	const [selectorName = "", word = ""] = words;
+	const matches = lookUp(selectors, selectorName, "selector")(word);
 	return addresses.filter((address) => matches(address) === isWanted);
 }
 
@@ -146,20 +157,33 @@ function filterAddresses(
  * Returns the forwardable addresses of interfaces that are up: either the private ones (RFC 6890) or the public ones.
  * The interface with the default route comes first.
  */
-function forwardableAddresses(addresses: readonly InterfaceAddress[], wantsPrivate: boolean): InterfaceAddress[] {
+function forwardableAddresses(addresses: readonly InterfaceAddress[], scope: "private" | "public"): InterfaceAddress[] {
 	const usable = addresses.filter((address) => isForwardable(address) && address.flags.includes("up"));
+	const wantsPrivate = scope === "private";
 	return sortAddresses("default,type,size", usable).filter((address) => isPrivate(address) === wantsPrivate);
 }
 
 const formatFirst = (addresses: readonly InterfaceAddress[]) =>
 	addresses[0] === undefined ? "" : addressText(addresses[0]);
+
 const formatAll = (addresses: readonly InterfaceAddress[]) => addresses.map(addressText).join(" ");
+
 const addressesOfInterface = (name: string, addresses: readonly InterfaceAddress[]) =>
 	sortAddresses("type,size", filterAddresses(["name", name], addresses, true));
-const allForwardableAddresses = (addresses: readonly InterfaceAddress[], wantsPrivate: boolean) =>
-	sortAddresses("type,size", addresses).filter(
+
+/**
+ * Like `forwardableAddresses`, but includes interfaces that are down, and does not put the default route first. This
+ * is how go-sockaddr implements `GetPrivateIPs` and `GetPublicIPs`.
+ */
+function allForwardableAddresses(
+	addresses: readonly InterfaceAddress[],
+	scope: "private" | "public",
+): InterfaceAddress[] {
+	const wantsPrivate = scope === "private";
+	return sortAddresses("type,size", addresses).filter(
 		(address) => isPrivate(address) === wantsPrivate && isForwardable(address),
 	);
+}
 
 function parseInteger(word: string, min: number): number {
 	const value = /^[+-]?\d{1,9}$/.test(word) ? Number(word) : Number.NaN;
@@ -167,13 +191,14 @@ function parseInteger(word: string, min: number): number {
 	return value;
 }
 
+/** Defines a function that starts a pipeline and takes no arguments. */
 const source = (run: (addresses: readonly InterfaceAddress[]) => PipeValue): TemplateFunction => ({
 	words: 0,
 	isSource: true,
 	run: (_words, addresses) => run(addresses),
 });
 
-/** The functions of go-sockaddr's templates that return addresses. */
+/** The functions of go-sockaddr's template language, by name. */
 export const functions: Readonly<Record<string, TemplateFunction>> = {
 	GetAllInterfaces: source((addresses) => addresses),
 	GetDefaultInterfaces: source((addresses) => addresses.filter(({ isDefault }) => isDefault)),
@@ -187,12 +212,12 @@ export const functions: Readonly<Record<string, TemplateFunction>> = {
 		isSource: true,
 		run: ([name = ""], addresses) => formatAll(addressesOfInterface(name, addresses)),
 	},
-	GetPrivateIP: source((addresses) => formatFirst(forwardableAddresses(addresses, true))),
-	GetPrivateIPs: source((addresses) => formatAll(allForwardableAddresses(addresses, true))),
-	GetPrivateInterfaces: source((addresses) => forwardableAddresses(addresses, true)),
-	GetPublicIP: source((addresses) => formatFirst(forwardableAddresses(addresses, false))),
-	GetPublicIPs: source((addresses) => formatAll(allForwardableAddresses(addresses, false))),
-	GetPublicInterfaces: source((addresses) => forwardableAddresses(addresses, false)),
+	GetPrivateIP: source((addresses) => formatFirst(forwardableAddresses(addresses, "private"))),
+	GetPrivateIPs: source((addresses) => formatAll(allForwardableAddresses(addresses, "private"))),
+	GetPrivateInterfaces: source((addresses) => forwardableAddresses(addresses, "private")),
+	GetPublicIP: source((addresses) => formatFirst(forwardableAddresses(addresses, "public"))),
+	GetPublicIPs: source((addresses) => formatAll(allForwardableAddresses(addresses, "public"))),
+	GetPublicInterfaces: source((addresses) => forwardableAddresses(addresses, "public")),
 	attr: {
 		words: 1,
 		run([name = ""], [address]) {
@@ -214,7 +239,9 @@ export const functions: Readonly<Record<string, TemplateFunction>> = {
 			const operation = lookUp(operations, name, "operation");
 			const [, sign = "", digits] = /^([+-]?)(\d{1,39})$/.exec(by) ?? [];
 			const isMask = name.toLowerCase() === "mask";
-			if (digits === undefined || (sign === "") !== isMask) {
+			// An offset must have a sign, and a mask length must not.
+			const hasSign = sign !== "";
+			if (digits === undefined || hasSign === isMask) {
 				throw new Error(`math "${name}" "${by}": expected ${isMask ? "a length such as 24" : "+N or -N"}`);
 			}
 
@@ -226,7 +253,7 @@ export const functions: Readonly<Record<string, TemplateFunction>> = {
 		run([by = ""], addresses) {
 			const offset = parseInteger(by, Number.NEGATIVE_INFINITY);
 			if (Math.abs(offset) > addresses.length)
-				throw new Error(`offset ${offset} is greater than the number of addresses, ${addresses.length}`);
+				throw new Error(`offset ${offset} is greater than the number of addresses (${addresses.length})`);
 			return addresses.slice(offset);
 		},
 	},
@@ -235,6 +262,7 @@ export const functions: Readonly<Record<string, TemplateFunction>> = {
 		words: 1,
 		run([name = ""], addresses) {
 			const key = lookUp({ address: attributes["string"], name: attributes["name"] }, name, "unique") ?? String;
+			// Like uniq(1), this removes only adjacent duplicates.
 			return addresses.filter((address, at) => {
 				const before = addresses[at - 1];
 				return before === undefined || key(before) !== key(address);

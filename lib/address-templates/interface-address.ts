@@ -5,6 +5,7 @@ import { formatIpAddress, parseIpAddress } from "../net/ip-address.ts";
 
 /** An address on one of this machine's network interfaces. */
 export interface InterfaceAddress {
+	/** The name of the interface, such as `eth0`. */
 	readonly name: string;
 	readonly version: 4 | 6;
 	/** The address as a number of 32 or 128 bits. */
@@ -25,13 +26,16 @@ const flagBits: readonly (readonly [string, number])[] = [
 	["multicast", 0x1000],
 ];
 
-/** Default flags for systems that do not report them. Node lists only interfaces that are up and running. */
+/**
+ * The flags to assume on systems without /sys: `up` and `loopback`, or `up`, `broadcast` and `multicast`. `up` is safe
+ * to assume, because Node lists only interfaces that are up and running.
+ */
 const defaultLoopbackFlags = 0x9;
 const defaultInterfaceFlags = 0x1003;
 
 /**
- * The sort index for interfaces that are missing from /sys, as in some network namespaces. They keep Node's order,
- * which is also the kernel's.
+ * The sort index for interfaces that are missing from /sys, as in some network namespaces. They are sorted last and
+ * keep Node's order, which is also the kernel's.
  */
 const lastIndex = Number.MAX_SAFE_INTEGER;
 
@@ -50,13 +54,17 @@ export function interfaceAddresses(): InterfaceAddress[] {
 				.concat("running");
 
 			return entries.map((entry) => {
-				const prefixLength = Number(entry.cidr?.split("/")[1] ?? (entry.family === "IPv4" ? 32 : 128));
+				const fullLength = entry.family === "IPv4" ? 32 : 128;
+				const prefixLength = Number(entry.cidr?.split("/")[1] ?? fullLength);
 				return { ...parseBareAddress(entry.address, prefixLength), name, flags, isDefault: name === defaultName };
 			});
 		});
 }
 
-/** Parses an address that has no interface, for example from `10.0.0.0` and 8. */
+/**
+ * Parses an IP address into the fields that do not depend on an interface. A zone (`%eth0`) is ignored, and an invalid
+ * address becomes 0.0.0.0.
+ */
 export function parseBareAddress(
 	text: string,
 	prefixLength: number,
@@ -72,6 +80,7 @@ export function addressText({ version, value }: Pick<InterfaceAddress, "version"
 	return formatIpAddress({ version, bytes });
 }
 
+/** Returns the name of the interface that has the default route, or an empty string if there is none. */
 function defaultInterface(): string {
 	return process.platform === "darwin"
 		? parseMacDefaultInterface(macRoute())
@@ -97,6 +106,9 @@ function macRoute(): string {
 	return spawnSync("/sbin/route", ["-n", "get", "default"], { encoding: "utf8", timeout: 1_000 }).stdout ?? "";
 }
 
+/**
+ * Reads an attribute of an interface from /sys, or returns "0" if it is missing. An alias (`eth0:1`) uses its parent's.
+ */
 function readSysfs(name: string, file: string): string {
 	return readOrEmpty(`/sys/class/net/${name.split(":")[0]}/${file}`).trim() || "0";
 }

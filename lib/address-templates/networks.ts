@@ -1,6 +1,6 @@
 import { type InterfaceAddress, parseBareAddress } from "./interface-address.ts";
 
-/** Reserved networks by the number of the RFC that reserves them; templates can select addresses by this number. */
+/** The reserved networks of each RFC. Templates select them by the RFC's number, as in `include "rfc" "1918"`. */
 export const rfcNetworks: Readonly<Record<string, readonly string[]>> = {
 	"919": ["255.255.255.255/32"],
 	"1112": ["224.0.0.0/4"],
@@ -36,16 +36,19 @@ export const rfcNetworks: Readonly<Record<string, readonly string[]>> = {
 
 /** Networks that routers do not forward. */
 const notForwarded = [
-	...[
-		"0.0.0.0/8",
-		"127.0.0.0/8",
-		"169.254.0.0/16",
-		"192.0.0.0/24",
-		"192.0.2.0/24",
-		"198.51.100.0/24",
-		"203.0.113.0/24",
-	],
-	...["240.0.0.0/4", "::1/128", "::/128", "2001:db8::/32", "2001:10::/28", "fe80::/10"],
+	"0.0.0.0/8",
+	"127.0.0.0/8",
+	"169.254.0.0/16",
+	"192.0.0.0/24",
+	"192.0.2.0/24",
+	"198.51.100.0/24",
+	"203.0.113.0/24",
+	"240.0.0.0/4",
+	"::1/128",
+	"::/128",
+	"2001:db8::/32",
+	"2001:10::/28",
+	"fe80::/10",
 ];
 
 export function isForwardable(address: InterfaceAddress): boolean {

@@ -84,13 +84,13 @@ export interface AclToken extends AclGrants {
 	readonly Local: boolean;
 	/** The auth method that created the token. */
 	readonly AuthMethod?: string;
-	/** RFC 3339. */
+	/** When the token expires, in RFC 3339 format. Absent if it never expires. */
 	readonly ExpirationTime?: string;
 	readonly CreateTime: string;
 	readonly Hash: string;
 	readonly CreateIndex: number;
 	readonly ModifyIndex: number;
-	/** Present only if the request specified `expanded`. */
+	/** This field and the following ones are present only if the request specified `expanded`. */
 	readonly ExpandedPolicies?: readonly AclPolicy[];
 	readonly ExpandedRoles?: readonly AclRole[];
 	readonly AgentACLDefaultPolicy?: string;
@@ -114,15 +114,18 @@ export interface AclAuthMethod {
 	readonly ModifyIndex: number;
 }
 
-/** Selects the permissions of tokens that an auth method creates. */
+/** A rule that grants permissions to the tokens that an auth method creates. */
 export interface AclBindingRule {
 	readonly ID: string;
 	readonly Description: string;
 	readonly AuthMethod: string;
 	/** An expression over the caller's attributes. An empty expression matches all callers. */
 	readonly Selector: string;
+	/**
+	 * The kind of object that matching tokens get: a service or node identity, a role, a policy or a templated policy.
+	 */
 	readonly BindType: "service" | "role" | "node" | "policy" | "templated-policy";
-	/** Can contain `${...}` with the caller's attributes. */
+	/** The name of that object. It can contain `${...}` with the caller's attributes. */
 	readonly BindName: string;
 	/** The variables of a templated policy. */
 	readonly BindVars?: AclTemplateVariables;
@@ -153,18 +156,26 @@ export interface AclAuthorizationRequest {
 	readonly Segment?: string;
 }
 
+/** An authorization request together with its result. */
 export interface AclAuthorization extends AclAuthorizationRequest {
 	readonly Allow: boolean;
 }
 
-/** The permissions that a token has used without a matching rule, and that its policies still do not grant. */
+/**
+ * The permissions that a token has used although no rule granted them, and that its policies still do not grant. They
+ * show which rules are missing before the default policy is changed to deny.
+ */
 export interface AclTokenUses {
 	readonly AccessorID: string;
-	/** The machine whose programs sent the requests. Recorded only in the `counted` stage of `disco cluster secure`. */
+	/**
+	 * The address of the machine whose programs sent the requests. It is recorded only in the `counted` stage of
+	 * `disco cluster secure`.
+	 */
 	readonly Address?: string;
 	readonly Uses: readonly {
-		/** Such as `key:write`. */
+		/** A resource and an access level, such as `key:write`. */
 		readonly Permission: string;
+		// The keys, services or nodes for which the permission was used.
 		readonly Names: readonly string[];
 		/** Whether more names were used than are listed. `Names` holds the most recent ones. */
 		readonly HasMore: boolean;
@@ -183,7 +194,7 @@ export interface AclExplainedRule {
 
 /** A permission that a request needs, and why a token does or does not have it. */
 export interface AclExplainedNeed {
-	/** Such as `key:write`. */
+	/** A resource and an access level, such as `key:write`. */
 	readonly Permission: string;
 	/** The key, service or node; empty for a resource without names. */
 	readonly Name: string;
@@ -192,15 +203,18 @@ export interface AclExplainedNeed {
 	readonly Rule: AclExplainedRule | null;
 	/** Rules that match as well but do not apply, with the reason. */
 	readonly Overruled: readonly (AclExplainedRule & { readonly Reason: string })[];
-	/** Rules that no other policy can override. They have to be changed before the request can be allowed. */
+	/**
+	 * Rules that deny the permission and that no other policy can override. They have to be changed before the request
+	 * can be allowed.
+	 */
 	readonly Blocking: readonly AclExplainedRule[];
-	/** The rules that would allow it, one per line. */
+	/** The rules that would grant the permission, one per line. */
 	readonly Missing: string;
 	/** An exact-match rule that was probably meant to be a prefix rule. */
 	readonly TooNarrow: AclExplainedRule | null;
 }
 
-/** How many entries of a response the token may and may not see. */
+/** How many entries of a list response the token may see, and how many are hidden from it. */
 export interface AclExplainedList {
 	readonly Permission: string;
 	readonly Shown: number;
@@ -212,12 +226,15 @@ export interface AclExplainedList {
 /** Explains why a token may or may not send a request. */
 export interface AclExplanation {
 	readonly Allowed: boolean;
-	/** The smallest policy that would allow everything. */
+	/** The rules of the smallest policy that would grant all needed permissions. */
 	readonly Smallest: string;
 	/** The decision if no rule matches: `allow` or `deny`. */
 	readonly DefaultPolicy: string;
 	readonly Needs: readonly AclExplainedNeed[];
-	/** Absent if permissions were explained rather than a request, or if no server handled the call. */
+	/**
+	 * The lists that the response would contain. Absent if permissions were explained rather than a request, or if no
+	 * server handled the call.
+	 */
 	readonly Lists?: readonly AclExplainedList[];
 	/**
 	 * Set for a request without a token. The explanation then includes only the first denial, and does not reveal whether

@@ -9,11 +9,14 @@ export interface BackupState {
 	readonly intervalMs: number;
 	/** Time of the server's newest good backup, or 0 if it has none. */
 	readonly newestMs: number;
-	/** The step that failed in the server's last attempt as leader. */
+	/**
+	 * The step that failed in the server's last attempt as leader: `save` (writing the snapshot), `command` (running the
+	 * configured command afterwards), or empty if none failed.
+	 */
 	readonly failed: "" | "save" | "command";
 }
 
-/** Encodes the state as the value of the gossip tag. */
+/** Encodes the state as the value of the gossip tag: `INTERVAL,NEWEST,FAILED`, with the times in seconds. */
 export function backupTagOf({ intervalMs, newestMs, failed }: BackupState): string {
 	return `${Math.ceil(intervalMs / 1000)},${Math.floor(newestMs / 1000)},${failed}`;
 }
@@ -25,13 +28,14 @@ export function backupStateOf(tags: Readonly<Record<string, string>>): BackupSta
 	return {
 		intervalMs: Number(interval) * 1000,
 		newestMs: Number(newest) * 1000,
+		// A newer server may report a step that this version does not know. Treat it as a failed save.
 		failed: failed === "" || failed === "command" ? failed : "save",
 	};
 }
 
 /**
- * Returns whether a backup's timestamp is implausibly far in the future. Such a backup must not delay the next one or
- * count as recent.
+ * Returns whether a backup's timestamp is more than ten minutes in the future, which means that a clock was wrong. Such
+ * a backup must not delay the next one or count as recent.
  */
 export function isFromFuture(timeMs: number, nowMs: number): boolean {
 	return timeMs > nowMs + 600_000;

@@ -1,5 +1,6 @@
 export type CheckStatus = "passing" | "warning" | "critical";
 
+/** The weights of an instance in load balancing and SRV records, depending on its health. */
 export interface ServiceWeights {
 	readonly Passing: number;
 	readonly Warning: number;
@@ -24,7 +25,7 @@ export interface Locality {
 	readonly Zone?: string;
 }
 
-/** Fields that a registration can contain, but that have no effect. */
+/** Consul's service mesh fields. A registration can contain them, but they have no effect in disco. */
 interface MeshFields {
 	readonly Kind?: string;
 	readonly Proxy?: Readonly<Record<string, unknown>>;
@@ -62,6 +63,7 @@ export interface ServiceRecord extends MeshFields {
 	readonly ModifyIndex: number;
 }
 
+/** The settings of a check, as the health endpoints report them. */
 export interface CheckDefinition {
 	readonly HTTP?: string;
 	readonly TCP?: string;
@@ -126,7 +128,7 @@ export interface CatalogServiceEntry {
 	readonly ModifyIndex: number;
 }
 
-/** A value of `/v1/agent/services`. */
+/** A service in the response of `/v1/agent/services`. */
 export interface AgentService extends MeshFields {
 	readonly ID: string;
 	readonly Service: string;
@@ -143,7 +145,7 @@ export interface AgentService extends MeshFields {
 	readonly Locality?: Locality;
 }
 
-/** A value of `/v1/agent/checks`. */
+/** A check in the response of `/v1/agent/checks`. */
 export interface AgentCheck {
 	readonly Node: string;
 	readonly CheckID: string;

@@ -1,9 +1,9 @@
-/** A field in a check registration. */
+/** Describes one field of a check registration. */
 interface CheckOption {
 	readonly type: keyof OptionTypes;
 	/** The key in configuration files. An option without a key cannot be set in a file. */
 	readonly key?: string;
-	/** Whether the HTTP API also accepts the configuration key, as Consul does for some options. */
+	/** Set if the HTTP API accepts `key` as an alias of the field's name, as Consul does for some options. */
 	readonly isKeyInApi?: true;
 }
 

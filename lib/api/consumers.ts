@@ -12,7 +12,7 @@ export interface Use {
 
 /** A program that depends on a service, node or key: an element of `/v1/disco/consumers`. */
 export interface Consumer {
-	/** `watch` waits for changes over HTTP; `dns` looks up the name in DNS. */
+	/** `watch`: the program waits for changes over HTTP. `dns`: it looks up the name in DNS. */
 	readonly Kind: "watch" | "dns";
 	/**
 	 * The tool's name if the client is one of disco's tools, otherwise its `User-Agent`. Empty if unknown, and for DNS.
@@ -44,6 +44,10 @@ export interface ToolFile {
 	readonly Name: string;
 	/** Path of the written file; empty if there is none. */
 	readonly Destination: string;
+	/**
+	 * `rendered`: up to date. `waiting`: some data has not arrived yet. `failed`: the last change could not be applied.
+	 * `stale`: the data is too old.
+	 */
 	readonly State: "rendered" | "waiting" | "failed" | "stale";
 	/** The data that is still missing, each with the reason. */
 	readonly WaitsFor: readonly string[];
@@ -57,6 +61,7 @@ export interface ToolFile {
 	readonly Diff: string;
 }
 
+/** The kinds of problems that a tool can report about itself. */
 export const toolProblemCodes = [
 	/** Another program is using one of the balancer's ports. */
 	"port-in-use",
@@ -66,12 +71,17 @@ export const toolProblemCodes = [
 	"reload-failed",
 	/** A background job of the balancer failed and is being restarted. Routing does not depend on it. */
 	"side-job-failed",
+	/** A route's host has DNS records that the cluster did not create, so the balancer leaves them alone. */
 	"dns-record-foreign",
+	/** The balancer cannot update the DNS records at the provider. */
 	"dns-records-failed",
+	/** The balancer is left out of the DNS records, because it does not listen on a public address. */
 	"public-address-unknown",
+	/** A partial (a piece of proxy configuration that the user supplies) is invalid. */
 	"partial-invalid",
+	/** HTTP/3 is enabled, but HAProxy was built without QUIC. */
 	"http3-unavailable",
-	/** The balancer cannot reach the balancer on another machine. */
+	/** The balancer cannot reach the balancer on another machine over the mTLS link. */
 	"link-down",
 	/** The balancer cannot read services or keys, so its routes may be out of date. */
 	"routes-stale",
@@ -132,14 +142,17 @@ export interface Announcement {
 	readonly ValidMs?: number;
 }
 
-/** An announcement as an agent stores it. Newer tools, and the agent itself, use additional problem codes. */
+/**
+ * An announcement as an agent stores it. Its problem codes can be any string, because newer tools and the agent itself
+ * use additional ones.
+ */
 export interface ReceivedAnnouncement extends Omit<Announcement, "Problems"> {
 	readonly Problems?: readonly (Omit<ToolProblem, "Code"> & { readonly Code: string })[];
 }
 
 /**
- * An element of `/v1/disco/tools`: a tool whose announcement is valid, or a balancer or registrator that has recently
- * stopped reporting.
+ * An element of `/v1/disco/tools`: a tool whose announcement has not expired, or a balancer or registrator that has
+ * recently stopped reporting.
  */
 export interface Tool extends Omit<ReceivedAnnouncement, "Clock" | "ValidMs"> {
 	/** The node whose agent the tool uses. */

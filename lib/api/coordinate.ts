@@ -1,8 +1,15 @@
-/** A position in the network, from which round-trip times can be estimated (Vivaldi). */
+/**
+ * A position in the Vivaldi network coordinate system. The distance between two coordinates estimates the round-trip
+ * time between their nodes.
+ */
 export interface Coordinate {
+	/** The position in a Euclidean space, in seconds. */
 	readonly Vec: readonly number[];
+	/** The estimated inaccuracy of this coordinate. */
 	readonly Error: number;
+	/** A correction for delays that the Euclidean model does not capture, in seconds. */
 	readonly Adjustment: number;
+	/** The delay of the node's own network link, which every round trip includes, in seconds. */
 	readonly Height: number;
 }
 

@@ -8,6 +8,6 @@ export interface UserEvent {
 	readonly ServiceFilter: string;
 	readonly TagFilter: string;
 	readonly Version: number;
-	/** The Lamport time. It is 0 in the response to `fire`. */
+	/** The event's Lamport timestamp, a logical clock that orders events. It is 0 in the response to `fire`. */
 	readonly LTime: number;
 }

@@ -30,7 +30,8 @@ export function stateOfCheck(checkId: string, status: string): HealthState {
 
 /**
  * Returns the state of an instance or a node, which is the worst state of its checks. Maintenance overrides the other
- * states, because it is intentional. Pass false for `isChecked` if an instance has only its node's checks.
+ * states, because it is intentional. If no check is failing, the state is `passing`, or `none` if `isChecked` is false.
+ * Pass false for an instance that has no checks of its own, only those of its node.
  */
 export function worstOf(states: readonly HealthState[], isChecked = states.length > 0): HealthState {
 	if (states.includes("maintenance")) return "maintenance";
@@ -40,8 +41,8 @@ export function worstOf(states: readonly HealthState[], isChecked = states.lengt
 }
 
 /**
- * Returns the state of a service: critical if more instances are down than up, and warning if some are down. Instances
- * in maintenance count only if there are no others.
+ * Returns the state of a service: critical if more instances are down than up, and warning if some are down or have a
+ * warning. Instances in maintenance count only if no other instance is critical, warning or passing.
  */
 export function stateOfService({ critical, warning, passing, maintenance, none }: HealthCounts): HealthState {
 	if (critical > passing + warning + none) return "critical";

@@ -1,7 +1,8 @@
 /**
- * A cluster that is restored with the keys of a previous cluster is a new incarnation of that cluster. Agents of both
- * can talk to each other, although their servers have different data. An incarnation is identified by the time of its
- * restore in milliseconds, or by 0 if the cluster was never restored.
+ * When a cluster is restored from a backup with the keys of a previous cluster, it is a new "incarnation" of that
+ * cluster. Agents of both incarnations can talk to each other, although their servers have different data, so agents
+ * have to tell the servers apart. An incarnation is identified by the time of its restore in milliseconds, or by 0 if
+ * the cluster was never restored.
  */
 
 /** The gossip tag that holds an agent's incarnation. It is omitted for incarnation 0. */
@@ -14,11 +15,13 @@ export interface TaggedMember {
 	readonly tags: Readonly<Record<string, string>>;
 }
 
+/** Returns the incarnation in a member's gossip tags. A missing or invalid tag means incarnation 0. */
 export function readIncarnation(tags: TaggedMember["tags"]): number {
 	const text = tags[incarnationTag];
 	return text !== undefined && /^\d{1,15}$/.test(text) ? Number(text) : 0;
 }
 
+/** Returns the gossip tags that announce an incarnation. */
 export function incarnationTags(incarnation = 0): TaggedMember["tags"] {
 	return incarnation === 0 ? {} : { [incarnationTag]: String(incarnation) };
 }
@@ -38,8 +41,11 @@ export function aliveServersByIncarnation(members: readonly TaggedMember[]): Rea
 	const servers = members.filter((member) => member.status === "alive" && isServer(member));
 
 	const namesByIncarnation = new Map<number, readonly string[]>();
-	for (const { name, tags } of servers)
-		namesByIncarnation.set(readIncarnation(tags), [...(namesByIncarnation.get(readIncarnation(tags)) ?? []), name]);
+	for (const { name, tags } of servers) {
+		const incarnation = readIncarnation(tags);
+		const names = namesByIncarnation.get(incarnation) ?? [];
+		namesByIncarnation.set(incarnation, [...names, name]);
+	}
 	return namesByIncarnation;
 }
 
@@ -50,18 +56,20 @@ export function aliveServersByIncarnation(members: readonly TaggedMember[]): Rea
  */
 export function withoutOtherIncarnations<Member extends TaggedMember>(members: readonly Member[]): readonly Member[] {
 	const [self] = members;
-	if (self === undefined || !members.some(({ tags }) => tags[incarnationTag] !== undefined)) return members;
+	const wasAnyRestored = members.some(({ tags }) => tags[incarnationTag] !== undefined);
+	if (self === undefined || !wasAnyRestored) return members;
 
 	const incarnationByDatacenter = new Map<string | undefined, number>();
-	for (const { tags } of members.filter((member) => member.status !== "left" && isServer(member)))
-		incarnationByDatacenter.set(
-			tags["dc"],
-			Math.max(incarnationByDatacenter.get(tags["dc"]) ?? 0, readIncarnation(tags)),
-		);
+	const servers = members.filter((member) => member.status !== "left" && isServer(member));
+	for (const { tags } of servers) {
+		const newestSoFar = incarnationByDatacenter.get(tags["dc"]) ?? 0;
+		incarnationByDatacenter.set(tags["dc"], Math.max(newestSoFar, readIncarnation(tags)));
+	}
 	incarnationByDatacenter.set(self.tags["dc"], readIncarnation(self.tags));
 
-	return members.filter(
-		(member) =>
-			!isServer(member) || readIncarnation(member.tags) === (incarnationByDatacenter.get(member.tags["dc"]) ?? 0),
-	);
+	return members.filter((member) => {
+		if (!isServer(member)) return true;
+		const usableIncarnation = incarnationByDatacenter.get(member.tags["dc"]) ?? 0;
+		return readIncarnation(member.tags) === usableIncarnation;
+	});
 }

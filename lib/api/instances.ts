@@ -10,19 +10,23 @@ export interface ServiceInstances {
 	readonly Instances: readonly ServiceEntry[];
 }
 
-/** A service that has instances. */
+/** A service in the response of `/v1/disco/service-changes`. */
 export interface ChangedService {
 	readonly Service: string;
 	/** The index of the last change to its instances, their nodes or their checks. */
 	readonly Index: number;
-	/** Whether any instance has one of the `routeMetaKeys` in its metadata. */
+	/** Whether any instance defines a route, which means that it has one of the `routeMetaKeys` in its metadata. */
 	readonly HasRoutes: boolean;
+	/** Whether any instance has tags. */
 	readonly HasTags: boolean;
 }
 
 /** The response of `/v1/disco/service-changes`. */
 export interface ServiceChanges {
-	/** Whether unchanged services are listed too. If so, a service that is not listed has no instances. */
+	/**
+	 * Whether the list is complete, which means that it includes unchanged services. If so, a service that is not listed
+	 * has no instances.
+	 */
 	readonly IsWhole: boolean;
 	readonly Services: readonly ChangedService[];
 }

@@ -46,7 +46,10 @@ export interface KvPage {
 	 * have a next page.
 	 */
 	readonly Next: string | null;
-	/** Number of keys below the prefix at any depth, excluding the prefix's own directory marker. */
+	/**
+	 * Number of keys below the prefix at any depth. A key that equals the prefix itself (a directory marker) is not
+	 * counted.
+	 */
 	readonly Total: number;
 }
 

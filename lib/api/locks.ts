@@ -13,6 +13,6 @@ export interface SessionLocks {
 	readonly CreatedAt: string;
 	/** When the session expires unless it is renewed; empty if it has no TTL or if the time is unknown. */
 	readonly ExpiresAt: string;
-	/** The first 1,000 keys. */
+	/** The keys that the session has locked, limited to the first 1,000. */
 	readonly Keys: readonly string[];
 }

@@ -44,6 +44,7 @@ interface AutopilotServer {
 	readonly StableSince: string;
 }
 
+/** The response of `/v1/operator/autopilot/health`. */
 export interface AutopilotHealth {
 	readonly Healthy: boolean;
 	/** Number of servers that can fail without stopping the cluster. */
@@ -55,6 +56,7 @@ export interface AutopilotHealth {
 	})[];
 }
 
+/** The response of `/v1/operator/autopilot/state`. */
 export interface AutopilotState {
 	readonly Healthy: boolean;
 	readonly FailureTolerance: number;
@@ -104,12 +106,12 @@ export interface CatalogUsage {
 	readonly BillableServiceInstances: number;
 }
 
-/** The gossip keys of one pool. */
+/** The gossip keys of one gossip pool: the LAN pool of a datacenter, or the WAN pool. */
 export interface Keyring {
 	readonly WAN: boolean;
 	readonly Datacenter: string;
 	readonly Segment: string;
-	/** Errors by member. */
+	/** Error messages, by member name. */
 	readonly Messages?: Readonly<Record<string, string>>;
 	/** Number of members that have each key. */
 	readonly Keys: Readonly<Record<string, number>> | null;

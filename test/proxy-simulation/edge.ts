@@ -30,7 +30,7 @@ export class Edge {
 		this.haproxies = new HaproxyProcesses("/retired", { client, system: host, log });
 		this.#fence = new Fence({
 			...{ clock, log, isCluster: false },
-			ask: (command, timeoutMs) => client.ask({ path: haproxySocket }, command, timeoutMs),
+			sendCommand: (command, timeoutMs) => client.ask({ path: haproxySocket }, command, timeoutMs),
 			stopServing: () => this.haproxies.stopListening(),
 		});
 	}
