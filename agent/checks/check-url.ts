@@ -5,8 +5,8 @@ import { trimMatching } from "../../lib/text/index.ts";
 export class CheckUrlError extends Error {}
 
 /**
- * Text that was copied from a web page or an editor often begins or ends with a byte-order mark or another invisible
- * character.
+ * Matches whitespace and invisible characters such as a byte-order mark. They are trimmed because a URL that was copied
+ * from a web page or an editor often begins or ends with one.
  */
 const invisible = /[\s\u200b\u2060\ufeff]/;
 
@@ -24,21 +24,28 @@ export function parseCheckUrl(input: string): URL {
 		const advice = hasAuthority
 			? "use http:// or https://"
 			: `add the scheme: http://${hideAddressSecrets(text).replace(/^\/+/, "")}`;
-		// `localhost:8080` would parse as the scheme "localhost". Naming that scheme would confuse users.
-		throw new CheckUrlError(`unsupported protocol scheme "${hasAuthority ? (scheme ?? "") : ""}"; ${advice}`);
+		// Without "://", what looks like a scheme is usually a host (`localhost:8080`), so the error does not name it.
+		const reportedScheme = hasAuthority ? (scheme ?? "") : "";
+		throw new CheckUrlError(`unsupported protocol scheme "${reportedScheme}"; ${advice}`);
 	}
 
 	const rest = text.slice(scheme.length + 1);
 	if (!/^\/\/[^/?#\\]/.test(rest)) throw new CheckUrlError(`no Host in request URL; use ${scheme}://HOST:PORT/PATH`);
 
+	// The authority is `[user:password@]host[:port]`, and the address is the part after the credentials.
 	const authority = /^\/\/([^/?#]*)/.exec(rest)?.[1] ?? "";
 	const address = authority.slice(authority.lastIndexOf("@") + 1);
 	const withHost = address.startsWith(":") ? text.replace(address, `localhost${address}`) : text;
 	if (URL.canParse(withHost)) return new URL(withHost);
 
-	throw new CheckUrlError(describeInvalidHost(address, authority !== address));
+	const hasUser = authority !== address;
+	throw new CheckUrlError(describeInvalidHost(address, hasUser));
 }
 
+/**
+ * Explains why the `host:port` part of a URL is invalid. If the URL has credentials (`hasUser`), an invalid host name
+ * is not quoted, because it may be part of the password.
+ */
 function describeInvalidHost(address: string, hasUser: boolean): string {
 	const [, port] = /^(?:\[[^\]]*\]|[^:]*):(.*)$/.exec(address) ?? [];
 	if (!address.startsWith("[") && address.split(":").length > 2)

@@ -6,7 +6,7 @@ import type { Target } from "./target.ts";
 
 /**
  * Opens a TCP connection. If the check has `tls` set, also performs a TLS handshake that offers `protocols` (ALPN).
- * Rejects on a socket error or when `limit` is aborted. The caller must destroy the socket.
+ * Rejects on a socket error or when `timeoutSignal` is aborted. The caller must destroy the socket.
  */
 export function dial(
 	plan: Pick<ProbePlan, "tls" | "timeoutMs">,

@@ -37,8 +37,8 @@ export const dockerCheck: Probe = async (plan, signal) => {
 };
 
 /**
- * Creates a new client for each probe, since a client holds no connection. dockerode is imported lazily because it is
- * large.
+ * Creates a Docker client. Each probe gets a new one, which is cheap because a client holds no connection. dockerode is
+ * imported lazily because it is large.
  */
 async function connectEngine(): Promise<Docker> {
 	const { default: Dockerode } = await import("dockerode");

@@ -1,6 +1,6 @@
 /**
- * Size of the header before each frame of a multiplexed stream: the stream's number, three zero bytes, and the frame's
- * size (big endian).
+ * Size of the header before each frame of a multiplexed stream: one byte for the stream (1 is stdout, 2 is stderr),
+ * three zero bytes, and four bytes for the frame's size (big endian).
  */
 const headerBytes = 8;
 
@@ -17,6 +17,7 @@ export function createExecOutputDecoder(write: (chunk: Buffer) => void): { write
 		write(chunk) {
 			let rest = chunk;
 			while (rest.length > 0) {
+				// Between frames, collect the next header, which may be split across chunks.
 				if (remainingBytes === 0) {
 					const missing = headerBytes - header.length;
 					header = Buffer.concat([header, rest.subarray(0, missing)]);

@@ -27,6 +27,7 @@ export function formatDialError(network: "tcp" | "udp", target: string, error: u
 		return `dial ${network}: lookup ${host}: ${reason}`;
 	}
 
+	// OpenSSL reports "wrong version number" if the server does not speak TLS.
 	if (errorMessage(error).includes("wrong version number"))
 		return "tls: first record does not look like a TLS handshake";
 

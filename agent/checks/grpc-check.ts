@@ -98,17 +98,20 @@ function encodeRequest(service: string): Buffer {
 	const name = Buffer.from(service);
 	if (name.length === 0) return Buffer.alloc(0);
 
+	// Protobuf encodes the length as a varint: 7 bits per byte, with the high bit set if more bytes follow.
 	const length: number[] = [];
 	for (let rest = name.length; ; rest >>>= 7) {
 		length.push(rest > 127 ? (rest & 127) | 128 : rest);
 		if (rest <= 127) break;
 	}
 
+	// 0x0a is the tag of field 1 with a length-delimited value.
 	return Buffer.concat([Buffer.from([0x0a, ...length]), name]);
 }
 
 /** Decodes `HealthCheckResponse { ServingStatus status = 1; }`. A missing field means 0. */
 function decodeResponse(bytes: Buffer): string {
+	// 0x08 is the tag of field 1 with a varint value.
 	const number = bytes[0] === 0x08 ? (bytes[1] ?? 0) : 0;
 	return servingStatuses[number] ?? String(number);
 }
@@ -119,6 +122,7 @@ async function formatGrpcError(server: string, error: unknown): Promise<string> 
 	const { code, details } = error as Partial<ServiceError>;
 	if (code === undefined) return errorMessage(error);
 
+	// Convert the name of the code to Go's spelling: `NOT_FOUND` becomes `NotFound`.
 	const name = (status[code] ?? String(code))
 		.toLowerCase()
 		.replaceAll(/(?:^|_)([a-z])/g, (_, letter: string) => letter.toUpperCase());

@@ -30,7 +30,7 @@ const bodySizeBytesMax = 1024 * 1024;
  */
 const lenientParser = { insecureHTTPParser: true, maxHeaderSize: 1024 * 1024 };
 
-/** A single request, ready to be sent. */
+/** One request in a chain of redirects. */
 interface Hop {
 	readonly url: URL;
 	readonly method: string;
@@ -92,6 +92,7 @@ function formatRequestError(url: URL | undefined, limit: AbortSignal, error: unk
 	return formatDialError("tcp", address, error);
 }
 
+/** Sends one request, and resolves as soon as the response headers have arrived. */
 function send(
 	hop: Hop,
 	http: NonNullable<ProbePlan["http"]>,
@@ -103,6 +104,7 @@ function send(
 		Accept: "text/plain, text/*, */*",
 	};
 	for (const [name, values] of Object.entries(http.header)) {
+		// A header of the check replaces a default header with the same name, ignoring case.
 		const existing = Object.keys(headers).find((header) => header.toLowerCase() === name.toLowerCase());
 		if (existing !== undefined) delete headers[existing];
 		headers[name] = name.toLowerCase() === "host" ? (values[0] ?? "") : [...values];
@@ -160,6 +162,7 @@ function followRedirect(hop: Hop, response: IncomingMessage): Hop | undefined {
 	return { url, method: hop.method === "HEAD" ? "HEAD" : "GET", body: "" };
 }
 
+/** Reads the response body and builds the check's outcome from it and the status code. */
 async function readOutcome(plan: ProbePlan, method: string, { response, body }: HopResult): Promise<Outcome> {
 	const tail = createTailBuffer(plan.outputSizeBytesMax || outputSizeBytesDefault);
 	try {

@@ -16,9 +16,10 @@ export const osServiceCheck: Probe = async (plan, signal) => {
 
 	const timeoutMs = plan.timeoutMs || timeoutMsDefault;
 	const systemd = await runCommand("systemctl", ["is-active", name], timeoutMs, signal);
-	// Exit code 3 means that the service is not running, and 4 that it is unknown. Other failures come from systemctl
-	// itself.
 	if (systemd.exitCode === 0) return { status: "passing", output: `service ${name}: ${systemd.text}` };
+
+	// If systemctl printed the state of the unit (such as "inactive" or "failed"), the service is not running. Any other
+	// output means that systemctl itself failed, so try `service` instead.
 	const isUnitState = /^(?:in)?active|^failed|^(?:de)?activating|^reloading|^maintenance|^unknown/.test(systemd.text);
 	if (isUnitState && systemd.exitCode !== undefined) {
 		return { status: "critical", output: `service ${name}: ${systemd.text}` };
@@ -43,6 +44,7 @@ async function runCommand(
 	timeoutMs: number,
 	signal: AbortSignal,
 ): Promise<CommandResult> {
+	// Wait in the queue that limits how many processes the agent starts at the same time.
 	const release = await processTurns.next();
 
 	return new Promise<CommandResult>((resolve) => {

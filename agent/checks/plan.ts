@@ -12,8 +12,8 @@ export interface Outcome {
 }
 
 /**
- * Runs a check once. It never rejects: errors become a critical outcome. It returns soon after `signal` is aborted, and
- * that outcome is ignored.
+ * Runs a check once. It never rejects: errors become a critical outcome. If `signal` is aborted, the probe returns
+ * promptly and the caller ignores its outcome.
  */
 export type Probe = (plan: ProbePlan, signal: AbortSignal) => Promise<Outcome>;
 

@@ -12,7 +12,9 @@ export interface CheckScheduleOptions {
 	readonly random: Random;
 	/** The probe for each kind of check. Checks of a kind that is missing here are never run. */
 	readonly probes: Readonly<Record<string, Probe>>;
-	/** Called with each outcome that the check's thresholds let through, and when a TTL expires. */
+	/**
+	 * Called when a TTL expires, and with each probe outcome that has reached the check's success or failure threshold.
+	 */
 	readonly report: (checkId: string, status: CheckStatus, output: string) => void;
 	/**
 	 * Whether to probe a newly registered check immediately, and again after 100, 200, 400 ms and so on, until it first
@@ -23,10 +25,11 @@ export interface CheckScheduleOptions {
 	/**
 	 * Limits how many probes run at the same time (default: 256); the others wait in order of arrival.
 	 *
-	 * A probe that runs longer than `slowAfterMs` moves to a second pool with four times as many slots. If it then fails,
-	 * the check's later probes start in that pool, until one succeeds or fails quickly. Hanging checks therefore delay
-	 * only each other. In the second pool, the check with the fewest consecutive slow failures goes first, so that a
-	 * service that was briefly slow does not stay critical while it waits behind checks that always hang.
+	 * This is the size of the quick pool. A probe that runs longer than `slowAfterMs` moves to the slow pool, which has
+	 * four times as many slots. If it then fails, the check's later probes start in the slow pool, until one of them
+	 * succeeds or fails quickly. Hanging checks therefore delay only each other. In the slow pool, the check with the
+	 * fewest consecutive slow failures goes first, so that a service that was briefly slow does not stay critical while
+	 * it waits behind checks that always hang.
 	 */
 	readonly concurrencyMax?: number;
 	readonly logger?: Logger;
@@ -35,15 +38,16 @@ export interface CheckScheduleOptions {
 /** Runs registered checks. It is deterministic, because the clock, the random numbers and the probes are injected. */
 export interface CheckSchedule {
 	/**
-	 * Starts a check, or replaces the running check with the same ID. If `restored` is set, the first probe runs at a
-	 * random time within the interval.
+	 * Starts a check, or replaces the running check with the same ID. `restored` means that the check was registered
+	 * before the agent restarted. Such a check ignores `eagerStart`, so its first probe runs at a random time within the
+	 * interval.
 	 */
 	start(plan: ProbePlan, options: { readonly restored: boolean }): void;
 	/** Stops a check and aborts its running probe. Does nothing if the check is not running. */
 	stop(checkId: string): void;
 	/**
-	 * Restarts the timer of a TTL check after an update. If the check expires after `ttlMs`, the expiry message includes
-	 * `output`.
+	 * Restarts the timer of a TTL check after an update. If no other update arrives within `ttlMs`, the check becomes
+	 * critical with a message that includes `output`.
 	 */
 	renew(checkId: string, ttlMs: number, output: string): void;
 	/** Stops every check. */
@@ -56,16 +60,19 @@ export interface CheckSchedule {
  */
 const eagerDelayMsFirst = 100;
 const concurrencyMaxDefault = 256;
-/** A probe that runs longer than this moves to the second pool, so that quick probes do not wait for it. */
+/** A probe that runs longer than this moves to the slow pool, so that quick probes do not wait for it. */
 const slowAfterMs = 500;
 /**
- * Size of the second pool relative to the first. 1,000 checks that each hang for 5 of every 15 seconds need 333 slots,
- * more than the first pool's 256.
+ * Size of the slow pool relative to the quick pool. It is larger because 1,000 checks that each hang for 5 of every 15
+ * seconds need 333 slots, more than the quick pool's 256.
  */
 const slowPoolFactor = 4;
-/** Cap on the count of slow failures, so that checks that always hang take turns and none starves. */
+/**
+ * Cap on a check's count of slow failures, which is its rank in the slow pool. Checks that always hang thus end up with
+ * the same rank and are served in order of arrival, so none of them starves.
+ */
 const slowFailuresMax = 5;
-/** Prevents a busy loop when an interval of a few nanoseconds was configured by mistake. */
+/** The shortest interval. It prevents a busy loop if an interval of a few nanoseconds was configured by mistake. */
 const intervalMsMin = 100;
 
 interface RunningCheck {
@@ -93,7 +100,7 @@ export function createCheckSchedule(options: CheckScheduleOptions): CheckSchedul
 
 		const startedMs = clock.monotonicMs();
 		const slowTimer = clock.after(slowAfterMs, () => {
-			// If the second pool is full, the probe keeps its slot in the first, so that the number of open sockets stays
+			// If the slow pool is full, the probe keeps its slot in the quick pool, so that the number of open sockets stays
 			// bounded.
 			if (pool === slowPool || !slowPool.tryTake()) return;
 			quickPool.release();
@@ -114,10 +121,12 @@ export function createCheckSchedule(options: CheckScheduleOptions): CheckSchedul
 		}
 	}
 
+	// Probes a check repeatedly until it is stopped, and reports the outcomes.
 	function startProbes(check: RunningCheck, plan: ProbePlan, probe: Probe, restored: boolean): void {
 		const intervalMs = Math.max(intervalMsMin, plan.intervalMs);
 		const threshold = createThreshold(plan);
 		const eager = options.eagerStart && !restored;
+		// A check that does not start eagerly already begins at a random time, so it needs no more staggering.
 		let isStaggered = !eager;
 		let eagerBackoff =
 			eager && plan.content.status === "critical"
@@ -218,15 +227,20 @@ async function runProbeSafely(probe: Probe, plan: ProbePlan, signal: AbortSignal
 	}
 }
 
-/** Room for the text that a probe puts in front of the captured output. Only a very long address exceeds it. */
+/**
+ * The number of characters to keep from the start of a long output. It leaves room for the text that a probe puts in
+ * front of the captured output, unless that text contains a very long address.
+ */
 const headLengthMax = 2_048;
 
+/** Shortens a long output by replacing its middle with "...". */
 function truncateMiddle(output: string, outputSizeBytesMax: number): string {
 	const tailLength = outputSizeBytesMax || outputSizeBytesDefault;
 	if (output.length <= headLengthMax + tailLength) return output;
 	return `${output.slice(0, headLengthMax)}...${output.slice(-tailLength)}`;
 }
 
+/** A semaphore that limits how many probes run at the same time. */
 interface Pool {
 	/** Waits for a slot. Callers with a lower rank go first. */
 	take(rank: number): Promise<void>;

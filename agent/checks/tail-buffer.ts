@@ -1,5 +1,6 @@
 /**
- * Keeps the last `sizeBytesMax` bytes of a stream and counts all bytes, because checks show the end of a long output.
+ * Keeps the last `sizeBytesMax` bytes of a stream, because checks show only the end of a long output. It also counts
+ * all bytes that were written.
  */
 export interface TailBuffer {
 	/** Number of bytes written so far, including those that were dropped. */

@@ -29,7 +29,9 @@ export function describeInvalidTarget(network: "tcp" | "udp", target: string): s
 	if (/\s/.test(target)) return `${prefix}address ${JSON.stringify(redacted)}: contains a space or a line break`;
 	if (target.includes("@")) return `${prefix}address ${redacted}: use HOST:PORT without a user name or password`;
 	if (target.startsWith("[") && !target.includes("]")) return `${prefix}address ${redacted}: missing ']' in address`;
-	if (isIPv6(target.replace(/^\[|\]$/g, "")) && !/^[^[].*:\d+$/.test(target)) return missingPort(prefix, redacted);
+
+	const isIpv6WithoutPort = isIPv6(target.replace(/^\[|\]$/g, "")) && !/^[^[].*:\d+$/.test(target);
+	if (isIpv6WithoutPort) return missingPort(prefix, redacted);
 
 	const [host = "", port] = splitAtLastColon(target);
 	if (port === undefined) return missingPort(prefix, redacted);

@@ -6,8 +6,8 @@ import { type Outcome, type Probe, timeoutMsDefault } from "./plan.ts";
 import { describeInvalidTarget, splitHostPort, type Target } from "./target.ts";
 
 /**
- * Reports critical only if the host signals that the port is closed (ICMP port unreachable), because most UDP services
- * do not reply to an empty datagram.
+ * Sends an empty datagram to the target. The check is critical if the host reports that the port is closed (ICMP port
+ * unreachable). Silence counts as passing, because most UDP services do not reply to an empty datagram.
  */
 export const udpCheck: Probe = async (plan, signal) => {
 	const target = plan.target ?? "";
@@ -46,6 +46,7 @@ function exchange(
 	let timer: NodeJS.Timeout | undefined;
 	let end: (outcome: Outcome) => void = () => {};
 	let isFinished = false;
+	// The outcome of an aborted probe is ignored, so its status does not matter.
 	const abort = () => end(passing);
 
 	const result = new Promise<Outcome>((resolve, reject) => {
@@ -54,6 +55,7 @@ function exchange(
 
 		// This listener stays until the socket is closed, because a late error without a listener would crash the process.
 		socket.on("error", (error) => {
+			// Once the socket is connected, an error means that the host rejected the datagram.
 			if (isOpen) resolve({ status: "critical", output: formatRefusedError(socket, target) });
 			else reject(error);
 		});
@@ -68,7 +70,8 @@ function exchange(
 		});
 
 		timer = setTimeout(
-			// If the whole process was paused, an ICMP error may have arrived in the meantime. Let Node read it first.
+			// No error arrived in time, so the check passes. `setImmediate` first lets Node read an ICMP error that may have
+			// arrived while the whole process was paused.
 			() => setImmediate(() => resolve(passing)),
 			Math.min(timeoutMs || timeoutMsDefault, intervalMs || timeoutMsDefault),
 		);

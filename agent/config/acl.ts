@@ -2,8 +2,8 @@ import { DiscoError } from "../../lib/errors.ts";
 import type { Fragment } from "./keys.ts";
 
 /**
- * How to treat tokens while no server is reachable. `extend-cache` and `async-cache` use cached permissions even after
- * they expire.
+ * How to treat tokens while no server is reachable. `allow` and `deny` apply to every request whose token cannot be
+ * resolved. `extend-cache` and `async-cache` use cached permissions even after they expire.
  */
 export type DownPolicy = "allow" | "deny" | "extend-cache" | "async-cache";
 
@@ -35,12 +35,12 @@ export interface AclConfig {
 	/** Applies to everything that a token's policies do not mention. */
 	readonly defaultPolicy: "allow" | "deny";
 	/**
-	 * Whether denials are only counted instead of enforced. Denials that concern access control itself are always
-	 * enforced.
+	 * Whether requests that would be denied are allowed and only counted. Denials that concern access control itself are
+	 * always enforced.
 	 */
 	readonly countsOnly?: boolean;
 	readonly downPolicy: DownPolicy;
-	/** How long client agents cache a token's permissions before they ask a server again. */
+	/** How long client agents cache a token's permissions before they fetch them from a server again. */
 	readonly tokenTtlMs: number;
 	readonly policyTtlMs: number;
 	readonly roleTtlMs: number;
@@ -55,7 +55,7 @@ export interface AclConfig {
 
 const ttlMsDefault = 30_000;
 
-/** Reads the `acl` block. Fails with `CONFIG_INVALID` for an unknown policy. */
+/** Reads the `acl` block. Fails with `CONFIG_INVALID` if `default_policy` or `down_policy` is invalid. */
 export function aclConfig({ acl = {} }: Fragment, warn: (text: string) => void): AclConfig {
 	const { default_policy: defaultPolicy = "allow", down_policy: downPolicy = "extend-cache", tokens = {} } = acl;
 	if (defaultPolicy !== "allow" && defaultPolicy !== "deny") {
@@ -69,7 +69,8 @@ export function aclConfig({ acl = {} }: Fragment, warn: (text: string) => void):
 	}
 
 	const { initial_management: initialManagement = "" } = tokens;
-	if (initialManagement !== "" && !/^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i.test(initialManagement)) {
+	const isUuid = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i.test(initialManagement);
+	if (initialManagement !== "" && !isUuid) {
 		warn("acl.tokens.initial_management: the token is not a UUID and may be easy to guess; create one with uuidgen");
 	}
 

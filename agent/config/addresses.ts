@@ -3,14 +3,14 @@ import { networkInterfaces } from "node:os";
 import { DiscoError } from "../../lib/errors.ts";
 import { isPrivateIpv4, privateAddresses } from "../../lib/net/machine-addresses.ts";
 
-/** Returns whether an address is `0.0.0.0` or `::`, which mean all addresses of the machine. */
+/** Returns whether an address is a wildcard (`0.0.0.0` or `::`), which stands for all addresses of the machine. */
 export function isAnyAddress(address: string): boolean {
 	return address === "0.0.0.0" || address === "::" || address === "[::]";
 }
 
 /**
- * Parses a space-separated list of IP addresses or `unix:///path` sockets. Fails with a `CONFIG_INVALID` error that
- * includes `key`.
+ * Parses a space-separated list of IP addresses or `unix:///path` sockets. Fails with `CONFIG_INVALID`. `key` is the
+ * configuration key, for the error message.
  */
 export function parseAddresses(key: string, text: string): string[] {
 	const addresses = text.split(/\s+/).filter((part) => part !== "");

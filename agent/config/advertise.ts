@@ -14,8 +14,8 @@ export interface AdvertisedAddresses {
 }
 
 /**
- * Keys whose addresses are used elsewhere. They are validated here, because a mistake would otherwise only show up
- * later.
+ * Keys for the gossip bind addresses. This file does not use their values, but validates them, because a mistake would
+ * otherwise show up only later, when the agent binds to them.
  */
 const validateOnlyKeys = ["serf_lan", "serf_wan"] as const;
 
@@ -49,7 +49,10 @@ export function advertisedAddresses(
 	};
 }
 
-/** Returns the tagged addresses of a pool: the address itself, and one for each address family that the node has. */
+/**
+ * Returns the tagged addresses for the LAN or the WAN. For `lan`, these are `lan` itself, plus `lan_ipv4` and
+ * `lan_ipv6` if the node has an address in that family.
+ */
 function poolTaggedAddresses(pool: "lan" | "wan", address: string, given: Fragment): Record<string, string> {
 	const prefix = pool === "lan" ? "advertise_addr" : "advertise_addr_wan";
 	const ipv4 =

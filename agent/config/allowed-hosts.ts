@@ -8,7 +8,8 @@ import { DiscoError } from "../../lib/errors.ts";
 export function allowedHosts(given: readonly string[]): readonly string[] {
 	return given.map((text) => {
 		const name = text.trim().toLowerCase().replace(/\.$/, "");
-		if (name === "*" || isIP(name) !== 0 || /^(?:\*\.)?[\p{L}\p{N}_](?:[\p{L}\p{N}._-]*[\p{L}\p{N}_])?$/u.test(name)) {
+		const isHostPattern = /^(?:\*\.)?[\p{L}\p{N}_](?:[\p{L}\p{N}._-]*[\p{L}\p{N}_])?$/u.test(name);
+		if (name === "*" || isIP(name) !== 0 || isHostPattern) {
 			return name;
 		}
 
@@ -20,8 +21,9 @@ export function allowedHosts(given: readonly string[]): readonly string[] {
 }
 
 /**
- * Returns the hosts that the CORS headers in `response_headers` already allow to write: the host of
- * `Access-Control-Allow-Origin`, or all hosts if that header is `*` and `Access-Control-Allow-Methods` is also set.
+ * Returns the hosts whose pages may already send write requests according to the CORS headers in `response_headers`.
+ * That is the host in `Access-Control-Allow-Origin`, or `*` (all hosts) if that header is `*` and
+ * `Access-Control-Allow-Methods` is also set.
  */
 export function corsAllowedHosts(headers: Readonly<Record<string, string>>): readonly string[] {
 	const origin = headers["Access-Control-Allow-Origin"] ?? "";

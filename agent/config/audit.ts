@@ -7,7 +7,8 @@ const rotateMsDefault = 24 * 3_600_000;
 const modeDefault = "0600";
 
 /**
- * Returns the settings of the audit log, which uses the same keys as Consul Enterprise. Fails with `CONFIG_INVALID`.
+ * Returns the settings of the audit log, or undefined if auditing is off. The keys are the same as in Consul
+ * Enterprise. Fails with `CONFIG_INVALID`.
  */
 export function auditConfig({
 	audit: { enabled = false, sink: sinks = [] } = {},
@@ -28,18 +29,22 @@ export function auditConfig({
 
 	const keyPrefix = `audit.sink.${sink.label}`;
 	if (path === "") throw invalid(`${keyPrefix}.path is missing; set it to the path of the log file`);
+
 	for (const [key, given, expected] of [
 		["type", type, "file"],
 		["format", format, "json"],
 		["delivery_guarantee", guarantee, "best-effort"],
 	] as const)
 		if (given !== expected) throw invalid(`${keyPrefix}.${key}: "${given}" is unknown; use "${expected}"`);
+
 	if (sizeBytesMax < 0)
 		throw invalid(`${keyPrefix}.rotate_bytes: ${sizeBytesMax} is negative; use a size in bytes, or 0 for no limit`);
 	if (!/^[0-7]{3,4}$/.test(mode))
 		throw invalid(`${keyPrefix}.mode: "${mode}" is not a file mode; use octal digits, such as "${modeDefault}"`);
 	if (!/^0?[0-7]{3}$/.test(mode))
-		throw invalid(`${keyPrefix}.mode: "${mode}" is not octal; use permissions such as "0640"`);
+		throw invalid(
+			`${keyPrefix}.mode: "${mode}" sets the setuid, setgid or sticky bit; use plain permissions such as "0640"`,
+		);
 
 	return {
 		path: path.endsWith("/") ? `${resolve(path)}/audit.json` : resolve(path),

@@ -27,8 +27,8 @@ export function checkSettings(given: Fragment): CheckSettings {
 }
 
 /**
- * Accepts the deprecated `script` key of a check, with a warning that shows the equivalent `args`. Consul 1.14 rejects
- * the key, and so does `-compat`.
+ * Warns about each check that uses the deprecated `script` key, and shows the equivalent `args`. With `-compat`, fails
+ * with `CONFIG_INVALID` instead, because Consul 1.14 rejects the key.
  */
 export function checkDeprecatedScripts(given: Fragment, compat: boolean, warn: (text: string) => void): void {
 	const services = [...(given.service ?? []), ...(given.services ?? [])];
@@ -42,6 +42,7 @@ export function checkDeprecatedScripts(given: Fragment, compat: boolean, warn: (
 		if (script === undefined) continue;
 
 		const args = `args = ["/bin/sh", "-c", ${JSON.stringify(script)}]`;
+		// A check inside a service may have neither a name nor an ID. The message then begins with "check of a service".
 		const label = name ?? id ?? "of a service";
 		if (compat) throw new DiscoError("CONFIG_INVALID", `check ${label}: invalid config key script; use ${args}`);
 		warn(`check ${label}: the "script" field is deprecated; use ${args}`);

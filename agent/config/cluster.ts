@@ -4,7 +4,7 @@ import type { Fragment } from "./keys.ts";
 export interface ClusterConfig {
 	/** Multiplies all of Raft's timeouts, from 1 to 10. Slow machines and networks need a higher value. */
 	readonly raftMultiplier: number;
-	/** Whether this server follows the log but never votes. */
+	/** Whether this server replicates the log but never votes. */
 	readonly readReplica: boolean;
 	/** Number of log entries after which a snapshot is taken. If undefined, the log's default applies. */
 	readonly snapshotAfterEntries: number | undefined;
@@ -20,7 +20,10 @@ export interface ClusterConfig {
 		readonly handshakeTimeoutMs: number;
 		readonly connectionsPerAddressMax: number;
 	};
-	/** The size quota for the state. If undefined, it is derived from the available memory. */
+	/**
+	 * The size quota for the replicated state (keys, catalog and so on). If undefined, it is derived from the available
+	 * memory.
+	 */
 	readonly stateBytesMax: number | undefined;
 	/** Shortest TTL that a session may have. */
 	readonly sessionTtlMinMs: number;
@@ -34,7 +37,7 @@ export interface ClusterConfig {
 	};
 }
 
-/** Consul's default, which is slow enough for the smallest machines. */
+/** Consul's default, which makes the timeouts long enough for the smallest machines. */
 const raftMultiplierDefault = 5;
 
 export function clusterConfig(given: Fragment): ClusterConfig {
@@ -53,7 +56,7 @@ export function clusterConfig(given: Fragment): ClusterConfig {
 			connectionsPerAddressMax: limits.rpc_max_conns_per_client ?? 100,
 		},
 		stateBytesMax: limits.state_max_bytes || undefined,
-		// 0 means the default in Consul, too.
+		// As in Consul, 0 selects the default.
 		sessionTtlMinMs: given.session_ttl_min || 10_000,
 		autopilot: {
 			...(autopilot.cleanup_dead_servers === undefined ? {} : { cleanupDeadServers: autopilot.cleanup_dead_servers }),

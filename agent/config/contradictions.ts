@@ -4,8 +4,8 @@ import type { Fragment } from "./keys.ts";
 import type { RuntimeConfig } from "./runtime-config.ts";
 
 /**
- * Rejects keys that contradict each other or have impossible values. The errors spell keys as configuration files do.
- * Fails with `CONFIG_INVALID`.
+ * Rejects keys that contradict each other or have impossible values. Fails with `CONFIG_INVALID`, and names each key as
+ * it is written in configuration files.
  */
 export function checkContradictions(given: Fragment): void {
 	const server = given.server ?? false;
@@ -45,8 +45,8 @@ export function checkContradictions(given: Fragment): void {
 }
 
 /**
- * Rejects a configuration in which two interfaces listen on the same address and port. Fails with a `CONFIG_INVALID`
- * error that mentions both.
+ * Rejects a configuration in which two listeners (DNS, HTTP, gossip and so on) use the same address and port. Fails
+ * with a `CONFIG_INVALID` error that mentions both.
  */
 export function checkPortConflicts(config: RuntimeConfig): void {
 	const { dnsListen, http, https, ports, bindAddress, server } = config;
@@ -82,7 +82,7 @@ export function checkPortConflicts(config: RuntimeConfig): void {
 /** Enforces Consul's limits, because other agents reject metadata that exceeds them. */
 function checkNodeMeta(meta: Readonly<Record<string, string>>): void {
 	if (Object.keys(meta).length > 64)
-		throw invalid(`node_meta: ${Object.keys(meta).length} keys are too many; at most 64 are allowed`);
+		throw invalid(`node_meta: too many keys (${Object.keys(meta).length}); at most 64 are allowed`);
 
 	for (const [key, value] of Object.entries(meta)) {
 		const problem = describeInvalidMeta(key, value);

@@ -85,8 +85,8 @@ function toPascalCase(key: string): string {
 const listKeys: ReadonlySet<string> = new Set(["upstreams", "paths"]);
 
 /**
- * Converts single blocks in the proxy's settings into lists where the API needs lists. The proxy's own `config` stays
- * unchanged.
+ * Converts single blocks in the proxy's settings into lists where the API needs lists. The `config` member is left
+ * unchanged, because its content is user-defined.
  */
 function wrapSingleBlocks(value: unknown): unknown {
 	if (typeof value !== "object" || value === null || Array.isArray(value)) return value;

@@ -32,7 +32,10 @@ export interface DnsConfig {
 	readonly enableTruncate: boolean;
 	readonly disableCompression: boolean;
 	readonly soa: SoaConfig;
-	/** Servers that resolve names outside the domain, and host names that are used as addresses. */
+	/**
+	 * Upstream DNS servers. They resolve names outside the domain, including host names that services or nodes have as
+	 * their address.
+	 */
 	readonly recursors: readonly Address[];
 	readonly recursorStrategy: "sequential" | "random";
 	/** Time limit for one attempt with one recursor. */
@@ -41,7 +44,7 @@ export interface DnsConfig {
 	readonly allowStale: boolean;
 	/** The maximum age of a stale answer. If the state is older, the query goes to the leader. */
 	readonly maxStaleMs: number;
-	/** Whether to answer with `wan` tagged addresses for names of another datacenter. */
+	/** Whether queries about another datacenter are answered with the `wan` tagged addresses. */
 	readonly translateWanAddrs: boolean;
 	/** Whether to send a node's metadata as TXT records in the additional section. */
 	readonly additionalNodeMetaTxt: boolean;
@@ -74,6 +77,8 @@ export function dnsConfig(given: Fragment, datacenter: string): DnsConfig {
 	}
 
 	const altDomain = normalizeDomain(given.alt_domain ?? "");
+	// These labels, and the datacenter's name, can precede the domain in a query, so an alternative domain that begins
+	// with one of them would make names ambiguous.
 	const firstLabel = altDomain.split(".")[0] ?? "";
 	if (["service", "connect", "virtual", "ingress", "node", "query", "addr", datacenter].includes(firstLabel)) {
 		throw invalid(
@@ -106,7 +111,7 @@ export function dnsConfig(given: Fragment, datacenter: string): DnsConfig {
 		recursorStrategy: strategy === "random" ? "random" : "sequential",
 		recursorTimeoutMs: dns.recursor_timeout ?? 2000,
 		allowStale: dns.allow_stale ?? true,
-		// 10 years, because any known state is better than no answer.
+		// The default is 10 years, which is effectively no limit, because an outdated answer is better than none.
 		maxStaleMs: dns.max_stale ?? 87_600 * 3_600_000,
 		translateWanAddrs: given.translate_wan_addrs ?? false,
 		additionalNodeMetaTxt: dns.enable_additional_node_meta_txt ?? true,

@@ -102,7 +102,7 @@ describe("values that are written in other ways", () => {
 		['advertise_addr = "eth0"', /advertise_addr: .* use \{\{ GetInterfaceIP "eth0" \}\}$/],
 		['node_meta { "a=b" = "" }', /node_meta: key "a=b" .*; use key:value$/],
 		['bind_addr = "10.0.0.1/24"', /bind_addr: .* remove the network prefix length/],
-		['service "web" { port = 80 }', /put name = "web" next to/],
+		['service "web" { port = 80 }', /set name = "web" inside the block/],
 		['server = "true"', /server: "true" is not true or false; use true$/],
 		['ports { http = "8500" }', /ports\.http: "8500" is not a whole number; use 8500$/],
 		["service { meta { version = 1.10 } }", /meta\.version: 1\.10 is not a string; use "1\.10"$/],

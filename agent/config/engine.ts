@@ -41,7 +41,10 @@ export function engineConfig(
 	context: {
 		readonly dev: boolean;
 		readonly datacenter: string;
-		/** Whether the user set `bootstrap` explicitly, as opposed to the cluster identity implying it. */
+		/**
+		 * Whether the user set `bootstrap` or `bootstrap_expect`, as opposed to disco setting it on the first server of a
+		 * new cluster.
+		 */
 		readonly isBootstrapSet: boolean;
 		readonly warn: (text: string) => void;
 	},
@@ -90,10 +93,13 @@ function rejectEtcdKeys(given: Fragment): void {
 			throw invalid(`${key} works only with the etcd engine; set engine = "etcd://HOST:2379", or remove ${key}`);
 }
 
+/** Rejects server settings that cannot work with etcd, and warns about those that have no effect with it. */
 function checkRole(given: Fragment, { dev, isBootstrapSet, warn }: Parameters<typeof engineConfig>[1]): void {
 	if (dev) throw invalid("engine does not work with -dev, which keeps the state in memory; remove one of them");
 	if (given.read_replica === true || given.non_voting_server === true)
-		throw invalid("engine and read_replica are both set; remove read_replica, because servers do not vote with etcd");
+		throw invalid(
+			"engine and read_replica are both set; remove read_replica, because it has no meaning with the etcd engine",
+		);
 	if ((given.ports?.server ?? 0) < 0)
 		throw invalid("ports.server is -1, but servers reach the leader through this port; set a port number");
 	if (isBootstrapSet)
@@ -120,7 +126,7 @@ function parseAddress(address: string, datacenter: string): Pick<EtcdEngineConfi
 		return endpoint;
 	});
 	if (endpoints.length > endpointsMax)
-		throw invalid(`engine: ${endpoints.length} addresses are too many; list at most ${endpointsMax}`);
+		throw invalid(`engine: too many addresses (${endpoints.length}); list at most ${endpointsMax}`);
 
 	const prefix = path.replace(/\/+$/, "");
 	if (!/^[\w./-]{0,200}$/.test(prefix))

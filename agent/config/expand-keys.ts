@@ -18,9 +18,10 @@ const addressKeys = [
 const addressListKeys = ["recursors", "retry_join", "retry_join_wan", "start_join", "start_join_wan"] as const;
 
 /**
- * Replaces address templates with the addresses that they select from `interfaces` (default: this machine's). Fails
- * with `CONFIG_INVALID` for an invalid template, and with `ADDRESS_NONE` if a template selects nothing. If `onNoMatch`
- * is given, such a key is omitted instead, and `onNoMatch` receives the error message.
+ * Replaces address templates such as `{{ GetInterfaceIP "eth0" }}` with the addresses that they select from
+ * `interfaces` (default: this machine's). Fails with `CONFIG_INVALID` for an invalid template, and with `ADDRESS_NONE`
+ * if a template selects no address. With `onNoMatch`, a template that selects no address is dropped instead, and
+ * `onNoMatch` receives the error message.
  */
 export function withAddressesExpanded(
 	given: Fragment,

@@ -3,12 +3,15 @@ import type { Fragment } from "./keys.ts";
 
 /** The options of `disco agent`. `flagsFragment` converts those that have a configuration key. */
 export const agentFlags = {
-	"config-file": { kind: "list", usage: "Configuration file in HCL or JSON; may be repeated", placeholder: "path" },
-	"config-dir": { kind: "list", usage: "Directory of configuration files; may be repeated", placeholder: "path" },
-	"config-format": { kind: "string", usage: "Syntax of the files, hcl or json (default: detected from the content)" },
+	"config-file": { kind: "list", usage: "Configuration file in HCL or JSON; can be repeated", placeholder: "path" },
+	"config-dir": { kind: "list", usage: "Directory of configuration files; can be repeated", placeholder: "path" },
+	"config-format": {
+		kind: "string",
+		usage: "Syntax of the configuration files, hcl or json (default: detected from the content)",
+	},
 	hcl: {
 		kind: "list",
-		usage: "Configuration in HCL that overrides files and options; may be repeated",
+		usage: "Configuration in HCL that overrides configuration files and other options; can be repeated",
 		placeholder: "text",
 	},
 	dev: { kind: "bool", usage: "Run a single server in memory, for trying out disco" },
@@ -30,7 +33,7 @@ export const agentFlags = {
 		kind: "string",
 		usage: "UUID of this node (default: created at the first start and stored in the data directory)",
 	},
-	"node-meta": { kind: "list", usage: "Metadata of the node; may be repeated", placeholder: "key:value" },
+	"node-meta": { kind: "list", usage: "Node metadata; can be repeated", placeholder: "key:value" },
 	bind: { kind: "string", usage: "Address for traffic between agents (default: 0.0.0.0)", placeholder: "address" },
 	advertise: {
 		kind: "string",
@@ -68,14 +71,17 @@ export const agentFlags = {
 	"alt-domain": { kind: "string", usage: "Additional domain that serves the same DNS records" },
 	recursor: {
 		kind: "list",
-		usage: "Upstream DNS server for names outside the domain; may be repeated",
+		usage: "Upstream DNS server for names outside the domain; can be repeated",
 		placeholder: "address",
 	},
-	"enable-script-checks": { kind: "bool", usage: "Allow checks that run a command, from files and over HTTP" },
-	"enable-local-script-checks": { kind: "bool", usage: "Allow checks that run a command, from files only" },
+	"enable-script-checks": {
+		kind: "bool",
+		usage: "Allow script checks, both in configuration files and through the HTTP API",
+	},
+	"enable-local-script-checks": { kind: "bool", usage: "Allow script checks in configuration files only" },
 	check_output_max_size: {
 		kind: "int",
-		usage: "Bytes of a check's output to keep (default: 4096)",
+		usage: "Maximum size of a check's stored output, in bytes (default: 4096)",
 		placeholder: "bytes",
 	},
 	"default-query-time": {
@@ -85,7 +91,7 @@ export const agentFlags = {
 	"max-query-time": { kind: "duration", usage: "Maximum time that a blocking query may wait (default: 10m)" },
 	"allow-write-http-from": {
 		kind: "list",
-		usage: "Network whose clients may write over HTTP; may be repeated (default: all)",
+		usage: "Network whose clients may write over HTTP; can be repeated (default: all)",
 		placeholder: "cidr",
 	},
 	"log-level": {
@@ -124,13 +130,13 @@ export const agentFlags = {
 	"disable-host-node-id": { kind: "bool", usage: "Accepted for compatibility; the node ID is always random" },
 	join: {
 		kind: "list",
-		usage: "Agent to join, retried until it succeeds (with -compat, tried once); may be repeated",
+		usage: "Agent to join, retried until it succeeds (with -compat, tried once); can be repeated",
 		placeholder: "address",
 	},
 	"join-wan": { kind: "list", usage: "Like -join, for servers of other datacenters", placeholder: "address" },
 	"retry-join": {
 		kind: "list",
-		usage: "Agent to join, retried until it succeeds; may be repeated",
+		usage: "Agent to join, retried until it succeeds; can be repeated",
 		placeholder: "address",
 	},
 	"retry-join-wan": {
@@ -153,15 +159,15 @@ export const agentFlags = {
 		placeholder: "version",
 	},
 	"raft-protocol": { kind: "int", usage: "Version of the Raft protocol; only 3 is supported", placeholder: "version" },
-	"auto-reload-config": { kind: "bool", usage: "Reload the configuration when a file changes" },
+	"auto-reload-config": { kind: "bool", usage: "Reload the configuration when one of its files changes" },
 	"serf-lan-allowed-cidrs": {
 		kind: "list",
-		usage: "Network whose agents may join; may be repeated (default: all)",
+		usage: "Network whose agents may join; can be repeated (default: all)",
 		placeholder: "cidr",
 	},
 	"serf-wan-allowed-cidrs": {
 		kind: "list",
-		usage: "Network whose servers may join from other datacenters; may be repeated (default: all)",
+		usage: "Network whose servers may join from other datacenters; can be repeated (default: all)",
 		placeholder: "cidr",
 	},
 	"serf-lan-bind": {
@@ -185,7 +191,10 @@ export const agentFlags = {
 
 export type AgentFlags = ReturnType<typeof parseFlags<typeof agentFlags>>["values"];
 
-/** Returns the options that have a configuration key, as a fragment that overrides the files. */
+/**
+ * Converts the command-line options into configuration settings (a `Fragment`). Options without a configuration key,
+ * such as `-dev`, are left out.
+ */
 export function flagsFragment(flags: AgentFlags): Fragment {
 	return omitUndefined({
 		server: flags.server,

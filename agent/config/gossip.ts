@@ -13,16 +13,19 @@ export interface GossipConfig {
 	readonly keepsKeyring: boolean;
 	/** Whether to join the previously known members again, even if this agent left the cluster. */
 	readonly rejoinAfterLeave: boolean;
-	/** Address of the LAN pool's sockets. */
+	/** The address that gossip within the datacenter (the LAN pool) binds to. */
 	readonly bindAddress: string;
 	/** Networks (CIDR) that members must belong to. An empty list allows all networks. */
 	readonly allowedNetworks: readonly string[];
-	/** SWIM's timing and counts from `gossip_lan`. Absent fields have their defaults. */
+	/**
+	 * Overrides from `gossip_lan` for the timing and counts of SWIM, the gossip protocol. Absent fields have their
+	 * defaults.
+	 */
 	readonly swim: SwimOverrides;
 	/** Time after which a failed member is forgotten. */
 	readonly reconnectTimeoutMs: number;
 	/**
-	 * This field and the next three are the same settings for the WAN pool, which contains the servers of all
+	 * The `wan*` fields are the equivalents of the four fields above for the WAN pool, which contains the servers of all
 	 * datacenters.
 	 */
 	readonly wanBindAddress: string;

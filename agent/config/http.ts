@@ -35,8 +35,8 @@ export interface HttpSettings {
 	/** Maximum size of a service or check registration and of other requests that report to the agent. */
 	readonly agentBodyBytesMax: number;
 	/**
-	 * `/v1/agent/metrics/certificates` reports a certificate as critical or warning if it expires in fewer than this many
-	 * days.
+	 * `/v1/agent/metrics/certificates` gives a certificate the status critical or warning if it expires in fewer days
+	 * than the respective threshold.
 	 */
 	readonly certificateDays: { readonly criticalDays: number; readonly warningDays: number };
 	readonly kvValueBytesMax: number;
@@ -63,7 +63,7 @@ export interface HttpTimeLimits {
 	readonly keepAliveMs?: number | undefined;
 }
 
-/** Go accepts this many bytes more than `max_header_bytes`. */
+/** Go's HTTP server accepts this many bytes more than `max_header_bytes`, so disco does too. */
 const headerBytesSlop = 4096;
 const handshakeTimeoutMsDefault = 5_000;
 const waitDefaultMsDefault = 300_000;
@@ -112,8 +112,8 @@ export function httpSettings(given: Fragment, warn: (text: string) => void): Htt
 }
 
 /**
- * Returns the time limits. A value of 0 keeps the HTTP server's default, because abandoned connections would pile up
- * without any limit.
+ * Returns the time limits. A value of 0 selects the HTTP server's default instead of disabling the limit, because
+ * abandoned connections would otherwise pile up.
  */
 function timeLimits(http: NonNullable<Fragment["http_config"]>): HttpTimeLimits {
 	return {

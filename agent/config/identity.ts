@@ -7,9 +7,19 @@ import { mergeFragments } from "./merge.ts";
 import type { RuntimeConfig } from "./runtime-config.ts";
 import type { TlsConfig } from "./tls.ts";
 
-/**
- * Returns the identity in the configured data directory, if it belongs to a cluster that `disco cluster init` created.
- */
+// An identity is what `disco cluster init` or joining such a cluster stores in the data directory: the node's name,
+// certificate, gossip key and tokens. This file derives the agent's settings from it.
+//
+// `identity.stage` is undefined in a cluster that was secure from the start. A cluster that started out unsecured goes
+// through these stages, and each one includes the earlier ones:
+// - offered: the CA, keys and tokens exist
+// - joined: agents accept TLS and encrypted gossip
+// - used: agents encrypt everything that they send
+// - required: agents reject unencrypted traffic
+// - counted: ACLs are on, but denials are only counted
+// - enforced: ACLs deny by default
+
+/** Reads the identity from the configured data directory. Returns undefined if there is no identity, or with `-dev`. */
 export function configuredIdentity(given: Fragment, dev: boolean): Identity | undefined {
 	return dev || given.data_dir === undefined || given.data_dir === "" ? undefined : readIdentity(given.data_dir);
 }
@@ -34,6 +44,11 @@ export function withIdentity(given: Fragment, identity: Identity | undefined, wa
 	if (given.encrypt !== undefined && given.encrypt !== gossipKey)
 		warn(`encrypt: the key differs from the one in the data directory's ${file}; remove encrypt`);
 
+	const isSecureFromStart = stage === undefined;
+	// `founding` is present only on the first server, until it has created the cluster.
+	const shouldBootstrap = founding !== undefined && isSecureFromStart;
+	const usesAcls = stage === undefined || includesStage(stage, "counted");
+
 	const defaults: Fragment = {
 		datacenter,
 		domain,
@@ -43,21 +58,22 @@ export function withIdentity(given: Fragment, identity: Identity | undefined, wa
 		encrypt: gossipKey,
 		...(stage === undefined || given.encrypt !== undefined ? {} : gossipForStage(stage)),
 		// Enabling the web UI is safe: it is served only where the API is, and shows only what the user's token may read.
-		...(stage === undefined ? { ui_config: { enabled: true } } : {}),
-		...(stage === undefined ? { backup: { enabled: true } } : {}),
+		...(isSecureFromStart ? { ui_config: { enabled: true } } : {}),
+		...(isSecureFromStart ? { backup: { enabled: true } } : {}),
 		retry_join: [...addresses],
+		// `primary` is present only in a secondary datacenter.
 		...(primary === undefined ? {} : { primary_datacenter: primary.datacenter }),
 		...(primary === undefined || kind !== "server" ? {} : { retry_join_wan: [...primary.join] }),
-		...(founding === undefined || stage !== undefined ? {} : { bootstrap: true }),
-		...(stage === undefined || includesStage(stage, "counted") ? { acl: aclFragment(identity) } : {}),
+		...(shouldBootstrap ? { bootstrap: true } : {}),
+		...(usesAcls ? { acl: aclFragment(identity) } : {}),
 	};
 
 	return mergeFragments(defaults, given);
 }
 
 /**
- * Returns the access control settings. The agents of a cluster that started out unsecured get them only once every
- * connection is encrypted, because they make the agents send tokens.
+ * Returns the access control settings. A cluster that started out unsecured applies them only once every connection is
+ * encrypted, because agents would otherwise send their tokens in plain text.
  */
 function aclFragment({ tokens, founding, primary }: Identity): NonNullable<Fragment["acl"]> {
 	return {
@@ -87,8 +103,8 @@ function gossipForStage(stage: ClusterStage): Fragment {
 
 /**
  * Turns access control on once a cluster that started out unsecured has reached the "counted" stage. This overrides the
- * configuration files, because they predate that change. Until the "enforced" stage, denials are only counted, unless
- * the files (`given`) already deny by default.
+ * configuration files, because they were written before the cluster was secured. Until the "enforced" stage, denials
+ * are only counted, unless the files (`configured`) already deny by default.
  */
 export function aclWithIdentity(acl: AclConfig, identity: Identity | undefined, given: Fragment["acl"]): AclConfig {
 	const { stage } = identity ?? {};
@@ -140,8 +156,8 @@ export function tlsWithIdentity(given: TlsConfig, identity: Identity | undefined
 	const { stage } = identity;
 	if (stage !== undefined) return { ...tls, internalRpc: tlsForStage(stage, internalRpc, identity) };
 
-	// Certificates without any `verify_*` setting are meant for the API (`tls.defaults`). Using them here would open the
-	// server port to everyone.
+	// Keep the configured certificates only if a `verify_*` setting is on. Otherwise they are meant for the API and were
+	// merely inherited from `tls.defaults`, and using them here would open the server port to everyone.
 	const verifies = internalRpc.verifyIncoming || internalRpc.verifyOutgoing;
 	if (verifies && (internalRpc.certFile !== "" || internalRpc.caFile !== "")) return tls;
 
@@ -162,8 +178,8 @@ export function tlsWithIdentity(given: TlsConfig, identity: Identity | undefined
 }
 
 /**
- * Returns the identity's PEM data. The certificate chain includes the CA, because new agents recognize the cluster by
- * it.
+ * Returns the identity's PEM data. The certificate chain includes the CA, because a joining agent uses the CA to
+ * recognize the cluster.
  */
 function identityPems({ authorities, certificate, privateKey }: Identity) {
 	return { ca: authorities, cert: certificate + authorities.join(""), key: privateKey };

@@ -28,9 +28,11 @@ export function configSources(flagPaths: readonly string[], env: Variables): Con
 	const text = env["CONSUL_LOCAL_CONFIG"];
 	const local = text ? { local: { path: join(dir, "local.json"), text } } : {};
 
-	// Consul's image does not read the directory when the command is `consul agent`, so that command can pick one of
-	// several files in it.
+	// Consul's image does not read the configuration directory when the command is `consul agent`, so users of that
+	// command can pick one of several files in it with `-config-file`.
 	if (command === "consul" && flagPaths.length > 0) return { paths: flagPaths, ...local };
+
+	// Read the directory first. If it does not exist, only the text of `CONSUL_LOCAL_CONFIG` is left to read.
 	const imagePath = existsSync(dir) ? dir : local.local?.path;
 	return {
 		paths:
@@ -91,9 +93,9 @@ function interfaceAddress(variable: string, host: ImageHost): string | undefined
 }
 
 /**
- * Chooses the data directory. Consul's image ignores `data_dir` in files, so they often specify a directory that cannot
- * work. The configured directory is used only if it is writable and in a volume, where it may already hold disco's
- * state.
+ * Chooses the data directory. Consul's image ignores `data_dir` in configuration files, so existing files often specify
+ * a directory that cannot work. The configured directory is therefore used only if it is writable and in a volume,
+ * where it may already hold disco's state.
  */
 function chooseDataDir(
 	configured: string | undefined,
@@ -117,6 +119,10 @@ function chooseDataDir(
 	return dir;
 }
 
+/**
+ * Inspects a directory or, if it does not exist yet, its nearest existing parent. A path is in a volume if it is on a
+ * different device than `/`.
+ */
 function inspectDir(path: string) {
 	let existing = resolve(path);
 	while (!existsSync(existing)) existing = dirname(existing);

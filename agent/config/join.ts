@@ -1,11 +1,9 @@
 import type { Fragment } from "./keys.ts";
 import type { RuntimeConfig } from "./runtime-config.ts";
 
-/**
- * The default and minimum time between two join attempts. With a shorter interval, the agent would do nothing but
- * retry.
- */
+/** The default time between two join attempts. */
 const retryIntervalMsDefault = 30_000;
+/** The minimum time between two join attempts. With a shorter interval, the agent would do nothing but retry. */
 const retryIntervalMsMin = 100;
 
 /** Returns the settings for joining agents in this datacenter and in others. */

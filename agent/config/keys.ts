@@ -36,10 +36,12 @@ function withoutNull(value: unknown): unknown {
 const obsoleteRpcPort: Field<number> = {
 	decode(entries, path) {
 		const { value } = entries.at(-1) as ConfigEntry;
+		// `invalidValue` inserts this text after "is not".
 		throw invalidValue(value, path, "supported any more; remove it, because the command line uses ports.http");
 	},
 };
 
+/** Maps each option type in `checkOptions` to the decoder for its value in a configuration file. */
 const checkFieldTypes = {
 	text,
 	boolean: bool,
@@ -51,13 +53,14 @@ const checkFieldTypes = {
 } as const;
 
 type Options = typeof checkOptions;
+/** Maps the file key of each check option to its decoder. Options without a `key` exist only in the HTTP API. */
 type CheckKeys = {
 	readonly [Name in keyof Options as Options[Name] extends { readonly key: infer Key extends string }
 		? Key
 		: never]: (typeof checkFieldTypes)[Options[Name]["type"]];
 };
 
-/** The fields of a check in a file, from the table of all options. */
+/** The fields of a check in a configuration file, derived from `checkOptions`. */
 export const checkFields = Object.fromEntries(
 	Object.values(checkOptions).flatMap((option) =>
 		"key" in option ? [[option.key, checkFieldTypes[option.type]] as const] : [],
@@ -67,7 +70,10 @@ export const checkFields = Object.fromEntries(
 /** The location of a node or service, for clients that prefer nearby instances. */
 const localityFields = { region: text, zone: text } satisfies Fields;
 
-/** Names in the API that differ from the key in the file by more than underscores and case. */
+/**
+ * Maps check field names of the HTTP API, in lower case, to their keys in files. Names that differ only in underscores
+ * and case need no entry.
+ */
 const checkKeyAliases = { checkid: "id" } as const;
 
 /** The fields that services and their sidecars have in common. */
@@ -143,7 +149,7 @@ const olderKeys = {
 } satisfies Fields;
 
 /**
- * Keys for features that disco lacks or that need no setting in disco (service mesh, enterprise edition, cloud
+ * Keys for features that disco does not have or that need no setting in disco (service mesh, enterprise edition, cloud
  * services, another log store). They are accepted with a warning, so that existing files for Consul up to 2.1 still
  * load.
  */

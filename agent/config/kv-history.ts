@@ -1,7 +1,7 @@
 import { DiscoError } from "../../lib/errors.ts";
 import type { RuntimeConfig } from "./runtime-config.ts";
 
-/** Limits the revisions of one key, because all of them are kept in memory. */
+/** The maximum number of revisions per key. There is a limit because all revisions are kept in memory. */
 const revisionsMax = 10_000;
 
 /** The rules that apply if none are configured: keep 10 revisions of every key. */
@@ -21,7 +21,7 @@ export function historyRules(given: Readonly<Record<string, string>> | undefined
 		return { prefix, revisionsMax: Number(count) };
 	});
 
-	// An empty block turns the history off. That takes an explicit rule, because servers apply their default when there
-	// are no rules.
+	// An empty block turns the history off. This needs an explicit rule with 0 revisions, because servers apply their
+	// default when there are no rules.
 	return rules.length === 0 ? [{ prefix: "", revisionsMax: 0 }] : rules;
 }

@@ -10,7 +10,7 @@ export function clientAddresses({ client_addr: given }: Fragment, warn: (text: s
 	return [];
 }
 
-/** Returns the addresses and ports of all interfaces, from `addresses` and `ports`. Fails with `CONFIG_INVALID`. */
+/** Returns the addresses and ports of all listeners, from `addresses` and `ports`. Fails with `CONFIG_INVALID`. */
 export function listenConfig(
 	{ addresses = {}, ports = {} }: Fragment,
 	defaultAddresses: readonly string[],
@@ -32,7 +32,7 @@ export function listenConfig(
 
 	const listen = (key: "http" | "https" | "dns", portDefault: number): ListenConfig => ({
 		addresses: resolveAddresses(key),
-		// 0 disables the interface, as a negative number does.
+		// Port 0 disables the listener, as a negative number does.
 		port: (ports[key] ?? portDefault) || -1,
 	});
 	return {

@@ -112,8 +112,9 @@ function pathsFromFlags(options: readonly { readonly name: string; readonly text
 }
 
 /**
- * Validates fragments as an agent would at startup. Files are often validated on a different machine from the one that
- * uses them, so an address that this machine lacks is not an error. Fails like `loadAgentConfig`.
+ * Validates configuration fragments as an agent would at startup. Files are often validated on a different machine from
+ * the one that uses them, so it is not an error if an address template matches no address of this machine. Fails with
+ * the same errors as `loadAgentConfig`.
  */
 export function validateFragments(fragments: readonly Fragment[], host: HostFacts): RuntimeConfig {
 	const warnings: string[] = [];
@@ -131,8 +132,7 @@ export function validateFragments(fragments: readonly Fragment[], host: HostFact
 }
 
 /**
- * The `-dev` defaults, which every other source overrides. `-dev` also enables the web UI, unless the user configures
- * otherwise.
+ * The `-dev` defaults, which every other source overrides. `loadAgentConfig` adds one more, which enables the web UI.
  */
 const devDefaults: Fragment = {
 	bind_addr: "127.0.0.1",
@@ -146,7 +146,7 @@ interface BuildOptions {
 	readonly compat: boolean;
 	readonly host: HostFacts;
 	readonly warnings: string[];
-	/** The identity in the data directory. */
+	/** The node's certificate, keys and tokens from the data directory, if `disco cluster init` created its cluster. */
 	readonly identity?: Identity | undefined;
 	/** The `acl` block from the user's configuration, before the identity's settings are merged in. */
 	readonly configuredAcl?: Fragment["acl"];
@@ -172,6 +172,7 @@ function buildConfig(merged: Fragment, options: BuildOptions): RuntimeConfig {
 	const advertised = advertisedAddresses(given, bindAddress, host.addresses);
 	checkGossipKey(given.encrypt ?? "");
 	const datacenter = datacenterName(given.datacenter);
+	// On the first server of a new cluster (`founding`), disco sets `bootstrap` itself, which must not cause a warning.
 	const isBootstrapSet =
 		identity?.founding === undefined && (given.bootstrap === true || (given.bootstrap_expect ?? 0) > 0);
 	const engine = engineConfig(given, { dev, datacenter, isBootstrapSet, warn });
@@ -255,7 +256,7 @@ function autoEncryptConfig(given: Fragment, warn: (text: string) => void): Runti
 	if (file !== "" || dir !== "") return { dnsNames: auto.dns_san ?? [], ipAddresses: auto.ip_san ?? [] };
 
 	warn(
-		"auto_encrypt.tls: has no effect, because the agent cannot verify the servers without a CA; set tls.internal_rpc.ca_file",
+		"auto_encrypt.tls has no effect, because the agent cannot verify the servers without a CA; set tls.internal_rpc.ca_file",
 	);
 	return undefined;
 }

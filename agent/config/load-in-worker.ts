@@ -4,7 +4,7 @@ import { deepFreeze, type HostFacts, loadAgentConfig } from "./load-config.ts";
 import type { RuntimeConfig } from "./runtime-config.ts";
 import type { LoadRequest, LoadResponse } from "./thread.ts";
 
-/** Larger configurations are loaded in a worker thread, so that they do not delay requests. */
+/** Configurations above this size are loaded in a worker thread, so that parsing them does not delay requests. */
 const inlineBytesMax = 16 * 1024;
 
 /** Works like `loadAgentConfig`, but does not block this thread if the files are large. `bytes` is their total size. */

@@ -37,7 +37,7 @@ export function logConfig(given: Fragment): RuntimeConfig["log"] {
 
 function parseLevel(key: string, text: string): LogLevel {
 	const level = parseLogLevel(text.trim());
-	if (level === undefined) throw invalid(`${key}: "${text}" is not one of ${logLevels.join(", ")}`);
+	if (level === undefined) throw invalid(`${key}: invalid value "${text}"; expected one of ${logLevels.join(", ")}`);
 	return level;
 }
 

@@ -36,7 +36,10 @@ export function isNested(given: Field<unknown> | undefined): given is NestedFiel
 	return given !== undefined && "schema" in given;
 }
 
-/** Returns the entry with the schema's spelling of its key, or undefined if the schema does not have the key. */
+/**
+ * Returns the entry with its key spelled as in the schema, or undefined if the schema does not have the key. `known`
+ * and `aliases` both map lower-case spellings to the schema's keys.
+ */
 export function knownEntry(
 	entry: ConfigEntry,
 	known: ReadonlyMap<string, string>,

@@ -48,10 +48,10 @@ describe("tls", () => {
 		[`tls { https { ${ca} verify_incoming = true } }`, /tls\.https\.verify_incoming: the agent needs a certificate/],
 		["tls { https { verify_server_hostname = true } }", /works only in tls\.internal_rpc/],
 		["tls { grpc { verify_outgoing = true } }", /tls\.grpc\.verify_outgoing/],
-		['tls { defaults { tls_min_version = "tls12" } }', /"tls12" is not one of TLS_AUTO, TLSv1_0/],
+		['tls { defaults { tls_min_version = "tls12" } }', /invalid value "tls12"; expected one of TLS_AUTO, TLSv1_0/],
 		[
 			'tls { https { tls_cipher_suites = "TLS_AES_128_GCM_SHA256" } }',
-			/"TLS_AES_128_GCM_SHA256" is not one of TLS_ECDHE/,
+			/invalid value "TLS_AES_128_GCM_SHA256"; expected one of TLS_ECDHE/,
 		],
 		[
 			'tls { https { tls_min_version = "TLSv1_3" tls_cipher_suites = "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256" } }',
@@ -70,7 +70,7 @@ describe("limits of the server port", () => {
 		);
 		expect(cluster.serverPort).toEqual({ handshakeTimeoutMs: 2_000, connectionsPerAddressMax: 0 });
 		expect(warnings.filter((line) => line.includes("rpc_"))).toEqual([
-			"limits.rpc_max_burst: has no effect, because disco does not limit the rate of calls between agents",
+			"limits.rpc_max_burst has no effect, because disco does not limit the rate of calls between agents",
 		]);
 	});
 });

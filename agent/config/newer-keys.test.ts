@@ -80,7 +80,7 @@ describe("keys of newer and older versions", () => {
 	it("uses the curves that Node knows and warns about the others", () => {
 		const { tls, warnings } = load(["-dev", "-hcl", 'tls { defaults { tls_ecdh_curves = ["X25519", "P256", "P1"] } }']);
 		expect(tls.https.curves).toEqual(["X25519", "P-256"]);
-		expect(warnings).toEqual([expect.stringMatching(/tls\.defaults\.tls_ecdh_curves: P1 /)]);
+		expect(warnings).toEqual([expect.stringMatching(/tls\.defaults\.tls_ecdh_curves: ignoring curves .* \(P1\)/)]);
 	});
 
 	it("passes the newer fields of services and checks on to the registration", () => {

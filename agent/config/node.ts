@@ -17,7 +17,7 @@ export function nodeName(given: string | undefined, hostName: string, warn: (tex
 	}
 
 	const problem = describeDnsProblem(name);
-	if (problem !== undefined) warn(`node_name: DNS will not find ${JSON.stringify(name)}, because ${problem}`);
+	if (problem !== undefined) warn(`node_name: ${JSON.stringify(name)} cannot be looked up in DNS, because ${problem}`);
 	return name;
 }
 
@@ -25,7 +25,7 @@ function describeDnsProblem(name: string): string | undefined {
 	if (/[^\p{L}\p{M}\p{N}._-]/u.test(name))
 		return "it has characters other than letters, digits, dots, hyphens and underscores";
 	if (name.split(".").some((label) => label === "" || Buffer.byteLength(label) > labelBytesMax))
-		return `a part between its dots is empty or longer than ${labelBytesMax} bytes`;
+		return `one of its dot-separated labels is empty or longer than ${labelBytesMax} bytes`;
 	return undefined;
 }
 

@@ -31,12 +31,12 @@ const replacedBy: Readonly<Partial<Record<keyof Fragment, string>>> = {
 	verify_server_hostname: "tls.internal_rpc.verify_server_hostname",
 };
 
-/** The warning for keys that Consul also accepts but overwrites with its own values. */
+/** The warning for keys that Consul accepts but then overwrites with internal values. */
 const setInternally = "has no effect; disco sets it internally";
 
 /**
- * Warnings for the keys without effect. Keys that are missing here belong to the service mesh, the enterprise edition
- * or cloud services.
+ * The warning for each key in `keysWithoutEffect`. Keys that are not listed here get a general warning, because they
+ * belong to the service mesh, the enterprise edition or cloud services.
  */
 const reasonsWithoutEffect: Readonly<Record<string, string>> = {
 	acl_enforce_version_8: "is deprecated and has no effect; remove it",
@@ -96,7 +96,11 @@ function withoutOlderTokens(given: Fragment, warn: (text: string) => void): Frag
 	);
 	if (older.length === 0) return given;
 
-	for (const [name] of older) warn(`the older spelling of "acl.tokens.${name}" is deprecated; use that name`);
+	for (const [name] of older) {
+		const olderName = name === "agent_recovery" ? "agent_master" : "master";
+		warn(`the "acl.tokens.${olderName}" field is deprecated; use the "acl.tokens.${name}" field instead`);
+	}
+
 	return { ...given, acl: { ...given.acl, tokens: { ...Object.fromEntries(older), ...tokens } } };
 }
 
@@ -105,6 +109,7 @@ function migrateValue(key: string, value: unknown): unknown {
 	return key === "tls_min_version" && typeof value === "string" ? (olderTlsVersions[value] ?? value) : value;
 }
 
+/** Wraps a value in nested objects: the path `["acl", "token_ttl"]` gives `{ acl: { token_ttl: value } }`. */
 function nestValue(path: readonly string[], value: unknown): Fragment {
 	return path.reduceRight<unknown>((inner, key) => ({ [key]: inner }), value) as Fragment;
 }

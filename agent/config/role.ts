@@ -29,13 +29,14 @@ export function roleConfig(
 	}
 	if (!server && expect > 0) throw invalid("bootstrap_expect works only on servers; set server = true (-server)");
 
+	// Only `-dev` agents and servers that keep their log in etcd can run without a data directory.
 	if (!dev && (given.data_dir ?? "") === "" && (!server || usesRaft(given))) {
 		throw invalid(
 			"data_dir is missing; set a directory for the data (-data-dir), or run disco agent -dev to try disco in memory",
 		);
 	}
 
-	// With another engine, the servers do not have to agree on a first leader.
+	// With the etcd engine, bootstrapping is unnecessary, because etcd decides which server leads.
 	if (server && !usesRaft(given)) return { server, bootstrap: false, bootstrapExpect: 0 };
 
 	// Consul treats `bootstrap_expect = 1` as `bootstrap`.

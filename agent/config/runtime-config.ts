@@ -14,7 +14,7 @@ import type { CheckDefinition, ServiceDefinition, WatchFields } from "./keys.ts"
 import type { TlsConfig } from "./tls.ts";
 import type { UiMetricsConfig } from "./ui-metrics.ts";
 
-/** The addresses and the port that one interface listens on. Port -1 disables it. */
+/** The addresses and the port of one listener, such as HTTP or DNS. Port -1 disables it. */
 export interface ListenConfig {
 	readonly addresses: readonly string[];
 	readonly port: number;
@@ -72,15 +72,16 @@ export interface AuditFileConfig extends LogFileConfig {
 export interface RuntimeConfig {
 	/** Whether the agent is a development server that keeps all data in memory. */
 	readonly dev: boolean;
+	/** Whether to behave like Consul 1.14 where disco has a different default (`-compat`). */
 	readonly compat: boolean;
 	readonly server: boolean;
 	readonly bootstrap: boolean;
 	readonly bootstrapExpect: number;
-	/** Undefined if the servers replicate their log themselves. */
+	/** The etcd cluster that stores the servers' log. Undefined if the servers use the built-in Raft. */
 	readonly engine: EtcdEngineConfig | undefined;
 	/**
-	 * An absolute path. Empty if no directory is configured, which is allowed only with `-dev` or on servers that use
-	 * another engine.
+	 * An absolute path. Empty if no directory is configured, which is allowed only with `-dev` or on servers that use the
+	 * etcd engine.
 	 */
 	readonly dataDir: string;
 	readonly nodeName: string;
@@ -131,6 +132,7 @@ export interface RuntimeConfig {
 	readonly coordinates: boolean;
 	/** Whether HTTPS, gRPC and HTTP/2 checks use the agent's certificate and trust its CA. */
 	readonly agentTlsForChecks: boolean;
+	/** Whether script checks may be registered through the HTTP API, and in configuration files. */
 	readonly scriptChecks: { readonly api: boolean; readonly file: boolean };
 	readonly checkOutputSizeBytesMax: number;
 	readonly checkUpdateIntervalMs: number;
@@ -139,6 +141,7 @@ export interface RuntimeConfig {
 	readonly deregisterAfterMsMin: number;
 	readonly log: {
 		readonly level: LogLevel;
+		// Log levels that override `level` for individual modules (`log_levels`).
 		readonly ofModules: ModuleLevels;
 		readonly format: LogFormat;
 		readonly file: LogFileConfig | undefined;
@@ -149,11 +152,11 @@ export interface RuntimeConfig {
 	readonly audit: AuditFileConfig | undefined;
 	/** Undefined on client agents, and if backups are off. */
 	readonly backup: BackupConfig | undefined;
-	/** The receivers that `DISCO_NOTIFY` listed at startup. Their URLs are secrets. */
+	/** The notification receivers that `DISCO_NOTIFY` listed at startup. Their URLs are secrets. */
 	readonly notify: readonly Receiver[];
 	/**
-	 * The smallest fraction of a service's instances that servers report as healthy. If most instances fail at the same
-	 * time, the last healthy ones stay in the results. 0 disables this protection.
+	 * The smallest fraction of a service's instances that servers report as healthy. If too many instances fail at the
+	 * same time, those that were healthy most recently stay in the results. 0 disables this protection.
 	 */
 	readonly protect: number;
 	/** Whether to reload the configuration when a file changes. */
@@ -181,9 +184,9 @@ export interface RuntimeConfig {
 	readonly telemetry: TelemetryConfig;
 	readonly leaveOnTerminate: boolean;
 	readonly skipLeaveOnInterrupt: boolean;
-	/** Agents of the same datacenter. */
+	/** How to join agents of the same datacenter. */
 	readonly join: JoinConfig;
-	/** Servers of other datacenters. Only servers join them. */
+	/** How to join servers of other datacenters. Only servers use it. */
 	readonly joinWan: JoinConfig;
 	readonly services: readonly ServiceDefinition[];
 	readonly checks: readonly CheckDefinition[];

@@ -1,8 +1,8 @@
 import type { RuntimeConfig } from "./runtime-config.ts";
 
 /**
- * Returns a warning for each protection that the configuration seems to ask for but that is off because another setting
- * is missing.
+ * Returns a warning for each security feature that the user apparently meant to enable, but that does not work because
+ * another setting is missing.
  */
 export function securityWarnings({
 	acl,
@@ -19,13 +19,15 @@ export function securityWarnings({
 			'acl.default_policy: "deny" has no effect, so this agent allows every request; set acl.enabled = true',
 		);
 
+	// An identity without a stage belongs to a cluster that was secure from the start.
 	const isSecure = identity !== undefined && identity.stage === undefined;
 	if (isSecure && server && !tls.internalRpc.verifyIncoming)
 		warnings.push(
 			"tls.internal_rpc: these settings replace the cluster's, so the server port accepts unauthenticated connections; set verify_incoming = true, or move them to tls.https",
 		);
 
-	if (https.port >= 0 && tls.https.certFile === "" && tls.https.texts === undefined && autoEncrypt === undefined)
+	const hasNoCertificate = tls.https.certFile === "" && tls.https.texts === undefined && autoEncrypt === undefined;
+	if (https.port >= 0 && hasNoCertificate)
 		warnings.push(
 			"ports.https: every HTTPS connection fails, because the agent has no certificate; set cert_file and key_file in tls.https",
 		);

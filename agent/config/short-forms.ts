@@ -4,13 +4,13 @@ import type { Fragment } from "./keys.ts";
 const addressLists = ["recursors", "retry_join", "retry_join_wan", "start_join", "start_join_wan"] as const;
 
 /**
- * Expands `:8301` to `127.0.0.1:8301`, splits lists that are written as one string (`a,b`), and removes line breaks
- * from a pasted gossip key.
+ * Normalizes shorthand in the settings. In address lists, `:8301` becomes `127.0.0.1:8301`, and a string such as `a,b`
+ * becomes two entries. Whitespace is removed from the gossip key, because a pasted key may contain line breaks.
  */
 export function withShortFormsExpanded(given: Fragment): Fragment {
 	const lists = addressLists.flatMap((key) => {
 		const texts = given[key]
-			// A cloud provider's settings are not split.
+			// A cloud auto-join entry (`provider=aws ...`) is not an address, so it is not split.
 			?.flatMap((text) => (isProviderText(text) ? [text] : text.split(",")))
 			.map((text) => text.trim().replace(/^(?=:\d+$)/, "127.0.0.1"));
 		return texts === undefined ? [] : [[key, texts.filter((text) => text !== "")] as const];

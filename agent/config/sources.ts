@@ -37,6 +37,7 @@ export function createConfigReader({ format, compat, warn, local }: ReaderOption
 	const problems: DiscoError[] = [];
 	const report = (text: string) => problems.push(new DiscoError("CONFIG_KEY_UNKNOWN", text));
 
+	// Parses and decodes one source. Errors in it are collected for `finish`, so that one run reports all invalid files.
 	function read(parse: () => ConfigObject): Fragment {
 		try {
 			return decodeObject(withKnownKeys(parse(), keys, report), keys);
@@ -91,6 +92,10 @@ function parseText(text: string, format: Format | undefined, source: string): Co
 	return format === "json" ? parseJsonConfig(text, source) : parseConfig(text, source);
 }
 
+/**
+ * Returns the configuration files at a path, which is a file or a directory. The virtual file `local` is listed as if
+ * it existed.
+ */
 function listConfigFiles(path: string, { format, compat, warn, local }: ReaderOptions): string[] {
 	if (local !== undefined && resolve(path) === local.path) return [local.path];
 	if (local !== undefined && resolve(path) === dirname(local.path))
@@ -120,8 +125,8 @@ function isConfigFile(file: string, format: Format | undefined, warn: (text: str
 	const name = file.slice(file.lastIndexOf("/") + 1);
 	const found = statSync(file, { throwIfNoEntry: false });
 	if (found === undefined) {
-		// While a file is being edited, Emacs keeps a lock next to it: a symlink that points to a user and a host instead
-		// of a file.
+		// The file is a dangling symlink. Emacs creates one (`.#name`) as a lock while a file is being edited, so skip
+		// those.
 		if (name.startsWith(".#")) return false;
 		throw new Error(`${file} is a link to ${linkTarget(file)}, which does not exist; delete the link`);
 	}
@@ -134,7 +139,7 @@ function isConfigFile(file: string, format: Format | undefined, warn: (text: str
 
 function reasonToSkip(name: string, isRegularFile: boolean, format: Format | undefined): string | undefined {
 	if (!isRegularFile) return "it is not a regular file";
-	if (name.startsWith("._")) return "macOS stores attributes of another file in it";
+	if (name.startsWith("._")) return "it is a macOS metadata file";
 	if (format === undefined && !hasKnownExtension(name))
 		return "its name does not end in .hcl or .json; rename it, or set -config-format";
 	return undefined;

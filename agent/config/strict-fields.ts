@@ -16,7 +16,10 @@ function strict<Value>(decode: (node: ConfigNode) => Value | undefined, expected
 	});
 }
 
-/** Returns a hint with the correct spelling if adding or removing quotes would make the value valid. */
+/**
+ * If adding or removing quotes would make the value valid, returns a hint with the correct spelling. Otherwise returns
+ * an empty string.
+ */
 function quotesAdvice(node: ConfigNode | undefined, decode: (node: ConfigNode) => unknown): string {
 	const other = node && toggleQuotes(node);
 	if (other === undefined || decode(other) === undefined) return "";
@@ -85,8 +88,8 @@ export const durationMs = strict((node) => {
 }, 'a duration such as "10s" or "1m30s"');
 
 /**
- * Like `durationMs`, but an empty string means 0, and negative durations are rejected later, with an error that
- * identifies the check.
+ * A duration in a check definition. It is like `durationMs`, but an empty string means 0. Negative durations are
+ * accepted here and rejected later, with an error that identifies the check.
  */
 export const checkDurationMs = strict((node) => {
 	if (node.kind !== "string") return undefined;

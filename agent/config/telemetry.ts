@@ -24,6 +24,7 @@ function telemetryDestinations(
 	warn: (text: string) => void,
 ): readonly Destination[] {
 	const { otlp_endpoint: otlp, otlp_headers: headers } = telemetry;
+	// StatsD gauges include the host name in their name, unless `disable_hostname` is set.
 	const gaugeHost = telemetry.disable_hostname === true ? "" : hostname();
 	const tags = telemetry.dogstatsd_tags ?? [];
 

@@ -3,7 +3,7 @@ import { DiscoError } from "../../lib/errors.ts";
 import { type InterfaceTls, type TlsVersion, tlsSuites } from "../../lib/tls/index.ts";
 import type { Fragment } from "./keys.ts";
 
-/** The TLS settings of each interface, with `tls.defaults` applied. */
+/** The TLS settings for HTTPS, gRPC and internal RPC, each with `tls.defaults` applied. */
 export interface TlsConfig {
 	readonly https: InterfaceTls;
 	readonly grpc: InterfaceTls;
@@ -45,7 +45,7 @@ export function tlsConfig(given: Fragment, warn: (text: string) => void): TlsCon
 		const unknown = curves.filter((curve) => findOpenSslCurve(curve) === undefined);
 		if (unknown.length > 0) {
 			warn(
-				`tls.${name}.tls_ecdh_curves: ${unknown.join(", ")} is ignored, because this version of Node does not support it`,
+				`tls.${name}.tls_ecdh_curves: ignoring curves that this version of Node does not support (${unknown.join(", ")})`,
 			);
 		}
 	}
@@ -62,8 +62,9 @@ export function tlsConfig(given: Fragment, warn: (text: string) => void): TlsCon
 	// Since Consul 1.17 this key may be set in `tls.defaults`. Even there, it applies only to connections between agents.
 	const verifyServerHostname = internalRpc.verify_server_hostname ?? defaults.verify_server_hostname ?? false;
 	const rpc = interfaceTls("internal_rpc", internalRpc, defaults);
-	// With `auto_encrypt`, the agent gets its certificate from the servers.
-	const validate = (name: string, tls: InterfaceTls) => requireFiles(name, tls, given.auto_encrypt?.tls === true);
+	// With `auto_encrypt`, the agent gets its certificate from the servers, so no certificate files are required.
+	const getsCertificate = given.auto_encrypt?.tls === true;
+	const validate = (name: string, tls: InterfaceTls) => requireFiles(name, tls, getsCertificate);
 
 	return {
 		https: validate("https", interfaceTls("https", https, defaults)),
@@ -76,6 +77,7 @@ export function tlsConfig(given: Fragment, warn: (text: string) => void): TlsCon
 	};
 }
 
+/** Returns the settings of the block `tls.NAME`, with `tls.defaults` filling in the keys that it leaves out. */
 function interfaceTls(name: string, overrides: TlsBlock, defaults: TlsBlock): InterfaceTls {
 	const given = { ...defaults, ...overrides };
 	/** Returns the full name of a key, including the block in which the user set it. */
@@ -85,7 +87,9 @@ function interfaceTls(name: string, overrides: TlsBlock, defaults: TlsBlock): In
 	const version = given.tls_min_version || "TLSv1_2";
 	const versionMin = Object.hasOwn(versions, version) ? versions[version] : undefined;
 	if (versionMin === undefined) {
-		throw invalid(`${fullKey("tls_min_version")}: "${version}" is not one of ${Object.keys(versions).join(", ")}`);
+		throw invalid(
+			`${fullKey("tls_min_version")}: invalid value "${version}"; expected one of ${Object.keys(versions).join(", ")}`,
+		);
 	}
 
 	const suites = (given.tls_cipher_suites ?? "")
@@ -108,7 +112,7 @@ function interfaceTls(name: string, overrides: TlsBlock, defaults: TlsBlock): In
 			const openSslName = Object.hasOwn(tlsSuites, suite) ? tlsSuites[suite] : undefined;
 			if (openSslName !== undefined) return openSslName;
 			throw invalid(
-				`${fullKey("tls_cipher_suites")}: "${suite}" is not one of ${Object.keys(tlsSuites).join(", ")}; separate multiple suites with commas`,
+				`${fullKey("tls_cipher_suites")}: invalid value "${suite}"; expected one of ${Object.keys(tlsSuites).join(", ")}; separate multiple suites with commas`,
 			);
 		}),
 		curves: (given.tls_ecdh_curves ?? []).flatMap((curve) => findOpenSslCurve(curve) ?? []),
@@ -148,6 +152,9 @@ function findOpenSslCurve(given: string): string | undefined {
 	}
 }
 
+/**
+ * Checks that the CA and certificate files that the `verify_*` settings need are configured. Returns `tls` unchanged.
+ */
 function requireFiles(name: string, tls: InterfaceTls, getsCertificate: boolean): InterfaceTls {
 	const hasCa = tls.caFile !== "" || tls.caFolder !== "";
 	for (const [key, isOn] of [

@@ -12,9 +12,9 @@ import { adviceOnRemovedKey } from "./removed-keys.ts";
 const noAliases: ReadonlyMap<string, string> = new Map();
 
 /**
- * Returns the object without the keys that `schema` lacks, and with all other keys spelled as in the schema. Calls
- * `report` for each unknown key, so that a single run shows all of them. `path` identifies the object in those
- * messages.
+ * Returns the object without the keys that are not in `schema`, and with all other keys spelled as in the schema. Calls
+ * `report` for each unknown key instead of throwing, so that a single run shows all of them. `path` identifies the
+ * object in those messages.
  */
 export function withKnownKeys(
 	object: ConfigObject,
@@ -34,7 +34,8 @@ export function withKnownKeys(
 		}
 
 		// If a key is present in several spellings, the canonical one takes precedence, as in Consul.
-		if (given.key.toLowerCase() !== entry.key && presentKeys.has(entry.key)) continue;
+		const isAlias = given.key.toLowerCase() !== entry.key;
+		if (isAlias && presentKeys.has(entry.key)) continue;
 
 		const nested = schema[entry.key];
 		const nestedPath = path === "" ? entry.key : `${path}.${entry.key}`;
@@ -68,12 +69,14 @@ function describeUnknownKey(entry: ConfigEntry, schema: Fields, path: string): s
 		return `${file}:${line}:${column}: unknown key "${entry.key}": ${advice}`;
 	}
 
+	// The user probably wrote `service "web" { ... }`, with the name as a block label.
 	if (entry.value.kind === "object" && /^(?:service|check)s?$/.test(path)) {
 		const { file, line, column } = entry.at;
 		const name = JSON.stringify(entry.key);
-		return `${file}:${line}:${column}: unknown key ${name} in ${path}; if it is the name, put name = ${name} next to the other keys`;
+		return `${file}:${line}:${column}: unknown key ${name} in ${path}; if this is meant as the name, set name = ${name} inside the block instead`;
 	}
 
+	// Decoding the unknown key on its own always fails, and the decoder's error is the general message for such a key.
 	try {
 		decodeObject({ kind: "object", entries: [entry], at: entry.at }, schema, path);
 	} catch (error) {

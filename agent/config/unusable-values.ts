@@ -51,6 +51,7 @@ export function checkUnusableValues(given: Fragment, warn: (text: string) => voi
 	}
 }
 
+/** Warns about services with an invalid port, and about services or checks that share an ID. */
 function checkDefinitions(given: Fragment, warn: (text: string) => void): void {
 	const services = [...(given.service ?? []), ...(given.services ?? [])];
 	const checks = [...(given.check ?? []), ...(given.checks ?? [])];
@@ -88,7 +89,8 @@ function checkJoinAddress(key: string, text: string, warn: (text: string) => voi
 	}
 
 	const port = /^(?:\[[^\]]*\]|[^:]*):(\d+)$/.exec(text)?.[1];
-	if (/[\s/]/.test(text) || (port !== undefined && (Number(port) < 1 || Number(port) > portMax))) {
+	const hasInvalidPort = port !== undefined && (Number(port) < 1 || Number(port) > portMax);
+	if (/[\s/]/.test(text) || hasInvalidPort) {
 		throw invalid(`${key}: "${text}" is not the address of an agent; use HOST, HOST:PORT or [IPv6]:PORT`);
 	}
 }

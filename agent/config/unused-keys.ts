@@ -1,10 +1,12 @@
 import type { Fragment } from "./keys.ts";
 
+/** The only `limits.rpc_*` keys that disco implements. */
 const rpcLimitsInUse: ReadonlySet<string> = new Set(["rpc_handshake_timeout", "rpc_max_conns_per_client"]);
 const noGrpc = "disco has no gRPC port";
 
 /**
- * Returns a warning for each key that is accepted so that existing files work, although it changes nothing in disco.
+ * Returns a warning for each configured key that has no effect in disco. Such keys are accepted so that existing Consul
+ * files still load.
  */
 export function unusedKeyWarnings(given: Fragment): readonly string[] {
 	const { telemetry = {}, limits = {}, performance = {} } = given;
@@ -41,18 +43,21 @@ export function unusedKeyWarnings(given: Fragment): readonly string[] {
 			),
 			noGrpc,
 		],
-		[{ enable_debug: given.enable_debug }, "disco has no Go profiles; disco debug collects diagnostics"],
+		[{ enable_debug: given.enable_debug }, "disco has no Go profiles; run disco debug to collect diagnostics"],
 		[{ cache: given.cache }, "disco serves requests from the servers' state, not from a cache"],
 	];
 
 	return unused.flatMap(([keys, reason]) =>
 		Object.entries(keys)
 			.filter(([, value]) => value !== undefined && value !== false)
-			.map(([key]) => `${key}: has no effect, because ${reason}`),
+			.map(([key]) => `${key} has no effect, because ${reason}`),
 	);
 }
 
-/** Returns a block's unused members, keyed by their full names. */
+/**
+ * Returns the members of a block that `isUnused` selects (default: all), keyed by their full names, such as
+ * `limits.rpc_rate`.
+ */
 function withPrefix(
 	block: string,
 	members: Readonly<Record<string, unknown>>,

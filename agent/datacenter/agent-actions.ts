@@ -17,7 +17,7 @@ import type { ServiceRecord, WriteOrigin } from "../state/index.ts";
 export interface AgentPool {
 	/** Returns the agent of a node, or undefined if the node has none in this datacenter. */
 	find(node: string): KnownAgent | undefined;
-	/** Asks the agent to fetch its actions. The notification may get lost. */
+	/** Notifies the agent that it has actions to fetch. The notification may get lost. */
 	notify(name: string): void;
 }
 
@@ -38,14 +38,16 @@ const notifyIntervalMs = 2_000;
 interface WaitingAction {
 	readonly node: string;
 	readonly action: PendingAction;
+	// Whether the agent has fetched the action.
 	isTaken: boolean;
 	readonly end: (error?: DiscoError) => void;
 }
 
 /**
- * Relays actions to other agents. The leader keeps an action in memory until the agent reports the result. Gossip only
- * notifies the agent, which then fetches the action with its own token, so a forged notification has no effect. If a
- * node has no live agent, the action is applied to the catalog instead.
+ * Relays actions (deregistering a service, or turning maintenance mode on or off) to other agents. The leader keeps an
+ * action in memory until the agent reports the result. Gossip only notifies the agent, which then fetches the action
+ * with its own token, so a forged notification has no effect. If a node has no live agent, the action is applied to the
+ * catalog instead.
  */
 export function agentsEndpoints(
 	server: Server,
@@ -76,6 +78,7 @@ export function agentsEndpoints(
 	}
 
 	function notifyUntilTaken(name: string, id: string): void {
+		// Stop once the action has been fetched or has ended.
 		if (waiting.get(id)?.isTaken !== false) return;
 		pool?.notify(name);
 		clock.after(notifyIntervalMs, () => notifyUntilTaken(name, id));
@@ -141,7 +144,7 @@ function requireDisco({ name, isDisco }: KnownAgent, action: AgentAction): void 
 
 interface Target {
 	readonly node: string;
-	/** Undefined for the node itself. */
+	/** Undefined if the action applies to the node itself. */
 	readonly service: ServiceRecord | undefined;
 	/** Undefined if the node never had an agent, or if it was removed from the pool. */
 	readonly agent: KnownAgent | undefined;
@@ -149,8 +152,8 @@ interface Target {
 }
 
 /**
- * Applies an action directly to the catalog. This is for nodes without a live agent, which would otherwise perform the
- * action itself and would undo a direct change.
+ * Applies an action directly to the catalog. This is done only for nodes without a live agent, because a live agent
+ * would undo the change at its next sync.
  */
 async function actInCatalog(
 	server: Server,
@@ -163,7 +166,7 @@ async function actInCatalog(
 	if (kind === "maintenance" && agent !== undefined)
 		throw new DiscoError(
 			"AGENT_GONE",
-			`the agent of node "${node}" has failed or left, so its services are not in use`,
+			`cannot change maintenance mode: the agent on node "${node}" has failed or left, so its services are already out of use`,
 		);
 
 	if (kind === "maintenance" && enable) {
@@ -174,6 +177,7 @@ async function actInCatalog(
 		return;
 	}
 
+	// What remains is to deregister a service, or to end maintenance mode by removing its check.
 	const target = kind === "deregister" ? { serviceId: service?.id ?? "" } : { checkId: maintenanceId(service?.id) };
 	await server.write(options, { kind: "deregister", deregistration: { node, ...target }, origin });
 }
@@ -183,7 +187,7 @@ function timeoutError(node: string, action: AgentAction, isTaken: boolean): Disc
 	return new DiscoError(
 		"AGENT_SILENT",
 		isTaken
-			? `the agent of node "${node}" has not finished within ${seconds} s; it may still do so`
-			: `the agent of node "${node}" did not respond within ${seconds} s; its log may say why. Run on that node: ${formatActionCommand("disco", action)}`,
+			? `the agent on node "${node}" did not finish the request within ${seconds} s; the request may still complete`
+			: `the agent on node "${node}" did not respond within ${seconds} s; check its log, or run on that node: ${formatActionCommand("disco", action)}`,
 	);
 }

@@ -15,12 +15,15 @@ const waitersMaxDefault = 100_000;
  */
 const jitterDivisor = 16;
 
+/** Reads from the state, and adds the data that the result depends on to `watchSet`. */
 type Read<Value> = (watchSet: WatchSet | undefined) => MaybePromise<QueryResult<Value>>;
 
 interface BlockingQueries {
 	/**
 	 * Calls `read`, and repeats it after every change until the result's index is above `minIndex`. After `maxWaitMs`
-	 * (plus random jitter of up to a sixteenth), returns the latest result. If `minIndex` is 0, reads only once.
+	 * (plus random jitter of up to a sixteenth), returns the latest result. If `minIndex` is 0, reads only once. If
+	 * `notes` is set, it receives the watches for the data that the result depends on, so that the caller can cache the
+	 * result.
 	 *
 	 * Fails with `WAIT_ABORTED` when `signal` is aborted, and with `WAITERS_TOO_MANY` if too many queries are already
 	 * waiting.
@@ -59,7 +62,7 @@ export function createBlockingQueries(options: {
 			if (waiting >= waitersMax) {
 				throw new DiscoError(
 					"WAITERS_TOO_MANY",
-					`${waiting} blocking queries are waiting, which is the limit; read without ?index, or use another server`,
+					`too many blocking queries are waiting (limit: ${waiting}); read without ?index, or use another server`,
 					{ retryable: true },
 				);
 			}
@@ -90,8 +93,8 @@ interface WaitDependencies<Value> {
 }
 
 /**
- * A blocking query after its first read. There may be thousands of these, so each one is a single object that allocates
- * little else.
+ * A blocking query that is waiting after its first read. There may be thousands of these, so the state is kept in one
+ * object instead of in closures, to save memory.
  */
 class WaitingQuery<Value> implements Waiting {
 	readonly #deps: WaitDependencies<Value>;
@@ -102,8 +105,11 @@ class WaitingQuery<Value> implements Waiting {
 	#lastResult: QueryResult<Value> | undefined;
 	/** Collects the data that the latest read depends on. */
 	#watchSet: WatchSet | undefined;
+	// Whether an asynchronous read is in progress.
 	#isReading = false;
+	// Whether the watched data has changed since the latest read began.
 	#hasChanged = false;
+	// Whether the wait time has run out.
 	#isDue = false;
 	#isFinished = false;
 
@@ -124,6 +130,10 @@ class WaitingQuery<Value> implements Waiting {
 		else this.#trackRead(first, watchSet);
 	}
 
+	/**
+	 * Called when the wait time has run out. Returns the latest result, unless a read is in progress that will provide a
+	 * newer one.
+	 */
 	onDue(): void {
 		this.#isDue = true;
 		if (!this.#isReading && this.#lastResult !== undefined) this.#succeed(this.#lastResult);
@@ -148,8 +158,8 @@ class WaitingQuery<Value> implements Waiting {
 	}
 
 	/**
-	 * Handles the result of a read. If the read is asynchronous, watches its data in the meantime, so that no change is
-	 * missed.
+	 * Handles the result of a read. If the read is asynchronous, starts watching its data before it finishes, so that no
+	 * change is missed.
 	 */
 	#trackRead(reading: MaybePromise<QueryResult<Value>>, watchSet: WatchSet): void {
 		this.#hasChanged = false;
@@ -172,7 +182,7 @@ class WaitingQuery<Value> implements Waiting {
 
 	/**
 	 * Ends the wait if this is the result that the client is waiting for; otherwise waits for the next change. `watchSet`
-	 * is undefined if it is already being watched.
+	 * is undefined after an asynchronous read, because `#trackRead` has already started watching it.
 	 */
 	#handleResult(result: QueryResult<Value>, watchSet: WatchSet | undefined): void {
 		const previous = this.#lastResult;

@@ -8,12 +8,13 @@ import { sortNear } from "./near.ts";
 /** Updates are collected for this long and written as one command, because every node sends them continually. */
 const batchAfterMs = 1_000;
 /**
- * The maximum number of nodes with an update waiting to be written. Updates from any other node are dropped, since it
- * will send a new one.
+ * The maximum number of nodes with an update waiting to be written. Beyond it, updates from additional nodes are
+ * dropped, which is harmless because those nodes will soon send new ones.
  */
 const pendingMax = 8_192;
 /** The maximum number of updates in one command. */
 const batchSizeMax = 512;
+/** The length of a coordinate's vector, as in Serf. */
 const dimensions = 8;
 
 /** Serves `/v1/coordinate/...` from this server's state. */
@@ -62,7 +63,7 @@ function assertCoordinate({ vec, error, adjustment, height }: Coordinate): void 
 	if (vec.length !== dimensions)
 		throw new DiscoError(
 			"COORDINATE_INVALID",
-			`incompatible coordinate: Vec has ${vec.length} numbers; it needs ${dimensions}`,
+			`incompatible coordinate: Vec has ${vec.length} dimensions; expected ${dimensions}`,
 		);
 	if (![...vec, error, adjustment, height].every(Number.isFinite))
 		throw new DiscoError("COORDINATE_INVALID", "invalid coordinate: every number must be finite");

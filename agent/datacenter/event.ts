@@ -44,6 +44,7 @@ export function eventEndpoints(deps: {
 	const { clock, random, audience } = deps;
 	const events: UserEvent[] = [];
 	const waiting = new Set<() => void>();
+	// The highest logical time that this agent has seen in an event. Gossip orders events by it.
 	let lamportTime = 0;
 
 	function receive(event: UserEvent): void {
@@ -86,7 +87,8 @@ export function eventEndpoints(deps: {
 			const event = { ...request, id: uuid(random), version: formatVersion, lamportTime: 0 };
 			assertSize(event, lamportTime + 1);
 
-			if (datacenter !== "" && datacenter !== (deps.datacenter ?? datacenter)) {
+			const isForOtherDatacenter = datacenter !== "" && datacenter !== (deps.datacenter ?? datacenter);
+			if (isForOtherDatacenter) {
 				if (deps.sendElsewhere === undefined) throw datacenterUnknown(datacenter);
 				await deps.sendElsewhere(event, options);
 				return event;
@@ -102,9 +104,11 @@ export function eventEndpoints(deps: {
 			for (;;) {
 				const found = list(name);
 				const remainingMs = untilMs - clock.monotonicMs();
-				// Any different index counts as a change, because a later event may have a lower index.
+				// Any different index counts as a change, because the index is derived from the newest event's random ID and so
+				// may decrease.
 				const hasChanged = index === 0n || found.index !== index;
-				if (hasChanged || remainingMs <= 0 || signal?.aborted === true || waiting.size >= waitersMax) return found;
+				const mustReturn = remainingMs <= 0 || signal?.aborted === true || waiting.size >= waitersMax;
+				if (hasChanged || mustReturn) return found;
 				await nextEvent(remainingMs, signal);
 			}
 		},
@@ -113,8 +117,8 @@ export function eventEndpoints(deps: {
 }
 
 /**
- * Returns the XOR of the ID's two halves, from 0 to 2^64-1, which matches Consul's recorded behavior. The index does
- * not grow over time.
+ * Returns the blocking-query index for an event ID. As in Consul, it is the XOR of the ID's two 64-bit halves, so it
+ * does not grow over time.
  */
 export function eventIndex(id: string): bigint {
 	const digits = id.replaceAll("-", "");
@@ -132,8 +136,8 @@ function isMeantFor(event: UserEvent, { node, services }: EventAudience): boolea
 }
 
 /**
- * Returns whether `text` matches the filter. A filter that does not compile matches nothing; another agent may have
- * sent such a filter.
+ * Returns whether `text` matches the filter, a regular expression. An invalid filter, which another agent may have
+ * sent, matches nothing.
  */
 function matches(filter: string, text: string): boolean {
 	try {
@@ -160,8 +164,9 @@ function assertEvent(event: Parameters<EventEndpoints["fire"]>[0]): void {
 }
 
 /**
- * Rejects an event that is too large for gossip. The size is computed as Serf does, which wraps our message in its own
- * MessagePack frame, so that every agent accepts an event that is accepted here.
+ * Rejects an event that is too large for gossip. The event is encoded in MessagePack, and Serf wraps it in a second
+ * MessagePack frame. This function computes the total size as Serf does, so that every agent accepts an event that is
+ * accepted here.
  */
 function assertSize(event: UserEvent, atLamportTime: number): void {
 	const optional = [
@@ -171,12 +176,14 @@ function assertSize(event: UserEvent, atLamportTime: number): void {
 		{ field: "sf", length: utf8Length(event.serviceFilter) },
 		{ field: "tf", length: utf8Length(event.tagFilter) },
 	].filter(({ length }) => length > 0);
+	// The map's header (1 byte), the ID, and the version with its 1-byte value.
 	const requiredBytes = 1 + fieldSize("ID", event.id.length) + fieldSize("v", 0) + 1;
 	const payloadBytes = optional.reduce((sum, { field, length }) => sum + fieldSize(field, length), requiredBytes);
 
+	// MessagePack needs 1, 2, 3 or 5 bytes for an integer, depending on its value.
 	const timeBytes = atLamportTime < 128 ? 1 : atLamportTime < 256 ? 2 : atLamportTime < 65_536 ? 3 : 5;
 	const nameBytes = utf8Length(`consul:event:${event.name}`);
-	// A type byte, the header of the frame, and its four fields.
+	// Serf's message type (1 byte), the frame's map header (1 byte), and the frame's four fields.
 	const encodedBytes =
 		2 +
 		(fieldSize("LTime", 0) + timeBytes) +
@@ -195,7 +202,8 @@ function assertSize(event: UserEvent, atLamportTime: number): void {
 function fieldSize(field: string, length: number): number {
 	const key = 1 + field.length;
 	if (length === 0) return key;
-	return key + length + (length < 32 ? 1 : length < 256 ? 2 : 3);
+	const lengthPrefixBytes = length < 32 ? 1 : length < 256 ? 2 : 3;
+	return key + length + lengthPrefixBytes;
 }
 
 function utf8Length(text: string): number {

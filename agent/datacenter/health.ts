@@ -5,8 +5,9 @@ import type { InstanceRecord, QueryResult, WatchSet } from "../state/index.ts";
 import { instanceSelector } from "./select.ts";
 
 /**
- * Returns a service's instances as clients see them. With `protect` on, the read is not split into slices, because the
- * protection has to see every state in order.
+ * Returns a service's instances as clients see them. The `protect` setting keeps some failed instances in the results
+ * when too many fail at the same time. With it, the read runs without yielding to the event loop, because the
+ * protection has to see the service's states in the order in which they occurred.
  */
 export function visibleInstances(
 	{ store, protection, clock }: Server,

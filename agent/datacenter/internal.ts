@@ -35,8 +35,9 @@ export function internalEndpoints(server: Server): InternalEndpoints {
 				await inSlices(store.allServices(watchSet), server.clock);
 				await inSlices(store.allNodes(watchSet), server.clock);
 
-				// After the two reads above, both are cheap to repeat without a pause, which ensures that they see the same
-				// state.
+				// The two reads above may have seen different states, because they yield to the event loop. They have filled
+				// the store's caches, though, so it is now cheap to repeat both without yielding, which gives a consistent
+				// view.
 				const { index, value } = withoutPause(store.allServices(watchSet));
 				return { index, value: buildOverview(value, withoutPause(store.allNodes(watchSet)).value) };
 			}),

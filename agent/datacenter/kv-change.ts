@@ -16,9 +16,9 @@ import { planChange } from "./kv-plan.ts";
 const attemptsMax = 5;
 
 /**
- * Applies a change to several keys as one ordinary transaction, so that every version of disco can read it from the
- * log. Fails with the errors of `planChange`, with `KV_CONFLICT` if existing keys would be overwritten, or with
- * `KV_BUSY`.
+ * Applies a change to several keys (a copy, import, delete or undo) as one ordinary transaction, so that every version
+ * of disco can read it from the log. Fails with the errors of `planChange`, with `KV_CONFLICT` if existing keys would
+ * be overwritten, or with `KV_BUSY` if concurrent writes made every attempt fail.
  */
 export async function changeKeys(
 	server: Server,
@@ -28,6 +28,7 @@ export async function changeKeys(
 	await server.admit(options);
 
 	for (let attempt = 0; attempt < attemptsMax; attempt++) {
+		// An undo reads the history, so wait until the history has recorded all deletions.
 		if (change.kind === "undo") await server.store.settled();
 		const { operations, changed } = planChange(server.store, change, options.permissions);
 		if (options.isDry) return { index: 0, ...changed };

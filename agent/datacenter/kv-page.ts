@@ -4,14 +4,17 @@ import type { KvPage, KvPageEntry, KvPageQuestion } from "../endpoints/index.ts"
 import type { KvRecord } from "../state/index.ts";
 
 /**
- * The number of bytes of keys and values that one search scans before it returns what it has found. Each key adds a
- * fixed cost on top.
+ * The number of bytes of keys and values that one search scans before it returns what it has found. Each key counts as
+ * `keyCostBytes` more than its size.
  */
 const searchedBytesMax = 64 * 1024 * 1024;
 const keyCostBytes = 64;
 const lineCharactersMax = 200;
 
-/** Returns one page of `records`, which must be all keys under the prefix, in byte order. */
+/**
+ * Returns one page of `records`, which must be all keys under the prefix, in byte order. The page lists the directory
+ * or, if the query has search words, the keys that match them.
+ */
 export function* buildKvPage(records: readonly KvRecord[], query: KvPageQuestion): Steps<KvPage> {
 	const { prefix, search } = query;
 	const total = records.length - (isDirectoryMarker(records[0], prefix) ? 1 : 0);
@@ -78,8 +81,8 @@ function* searchKeys(
 }
 
 /**
- * Matches a record against all words, ignoring case. Returns undefined if a word is missing, and the matching line if
- * the value was needed.
+ * Matches a record against all words, ignoring case. Returns undefined if a word is missing. If some words occur only
+ * in the value, the result includes the line with the first of them.
  */
 function matchRecord(
 	{ key, value }: KvRecord,

@@ -6,12 +6,15 @@ import type { KvRecord, KvRevision, StateStore, TxnOperation } from "../state/in
 import { sameBytes } from "../util/same-bytes.ts";
 
 /**
- * The maximum number of writes in one change. Applying a write blocks the server for up to ten microseconds. Deleting a
- * whole prefix counts as one write.
+ * The maximum number of writes in one change. There is a limit because applying each write blocks the server for up to
+ * ten microseconds. Deleting a whole prefix counts as one write.
  */
 const writesMax = 4_096;
 
-/** The operations of a change. Their conditions fail if a key was written after the plan was made. */
+/**
+ * The transaction that performs a change. Its operations are conditional, so it fails if one of their keys was written
+ * after the plan was made.
+ */
 export interface KvPlan {
 	readonly operations: readonly TxnOperation[];
 	readonly changed: Omit<KvChanged, "index">;
@@ -41,6 +44,7 @@ class Plan {
 		const before = this.#store.kvGet(key).value;
 		const index = before?.modifyIndex ?? 0;
 		if (before !== undefined && before.flags === flags && sameBytes(before.value, value)) {
+			// The key already has this content, so only check that it is still unchanged when the transaction runs.
 			this.equal.push(key);
 			this.#addOperation({ verb: "check-index", key, index });
 			return;
@@ -116,7 +120,8 @@ function planCopy(
 	if (from === to) throw invalid(`the keys are already at ${from}`);
 
 	const singleRecord = isPrefix ? undefined : store.kvGet(from).value;
-	const sources = isPrefix ? withoutPause(store.kvList(from)).value : singleRecord === undefined ? [] : [singleRecord];
+	const singleSource = singleRecord === undefined ? [] : [singleRecord];
+	const sources = isPrefix ? withoutPause(store.kvList(from)).value : singleSource;
 	const readable = permissions === undefined ? sources : sources.filter(({ key }) => permissions.mayRead(key));
 	if (readable.length === 0) {
 		const reason = isPrefix ? `no key begins with ${from}` : `key ${from} does not exist`;
@@ -151,7 +156,7 @@ function lastEntryPerKey(entries: readonly KvImportEntry[]): Iterable<KvImportEn
 	return new Map(entries.map((entry) => [entry.key, entry])).values();
 }
 
-/** Removes duplicates, and names that are under another prefix in the list. */
+/** Removes duplicates, and names that lie under a directory (`dir/`) that is also in the list. */
 function withoutContained(names: readonly string[]): readonly string[] {
 	const sorted = [...new Set(names)].sort(compareUtf8);
 	let dir: string | undefined;
@@ -196,6 +201,7 @@ function previousStates(
 
 		const before = revisions[at - 1];
 		const record = store.kvGet(key).value;
+		// Without an earlier revision, the key's previous state is known only if this write created the key.
 		if (before === undefined && record?.createIndex !== index) {
 			throw undoImpossible(`the history no longer has the value of ${key} before index ${index}`);
 		}
@@ -204,14 +210,18 @@ function previousStates(
 	});
 }
 
-/** Returns whether `written` includes every key that was written at `index`, as far as the timeline can tell. */
+/**
+ * Returns whether `written`, which comes from the KV history, includes every key that was written at `index`. The
+ * history may omit keys, so this compares it with the timeline, which records writes separately.
+ */
 function hasAllKeys(store: StateStore, index: number, written: readonly KvRevision[]): boolean {
 	const names = new Set(written.map(({ key }) => key));
-	// The timeline has at most 20 key entries per write. Larger groups of keys share one entry, which holds their prefix
-	// and their count.
+	// The timeline has at most 20 key entries per write. A larger group of keys shares one entry, whose key is `prefix*`
+	// and whose `changes` is the number of keys.
 	const { changes } = store.timeline({ kinds: ["key"], before: { index: index + 1, order: 0 }, limit: 100 }).value;
 	return changes.every(({ index: writtenAt, key = "", changes: count = 1, firstMs }) => {
 		if (writtenAt !== index || names.has(key)) return true;
+		// An entry with `firstMs` merges several writes, so its count cannot be compared with this one write.
 		return key.endsWith("*") && (firstMs !== undefined || count <= written.length);
 	});
 }

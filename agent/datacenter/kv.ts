@@ -22,6 +22,7 @@ export function kvEndpoints(
 	return {
 		async write(write, options) {
 			if (write.operation === "lock") {
+				// Lock-delays are checked before the write enters the log, and only the leader may decide that one is over.
 				requireLeadership(deps.leadership);
 				if (deps.lockDelays.isDelayed(write.key)) return false;
 			}

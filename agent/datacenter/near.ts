@@ -19,8 +19,8 @@ export function distanceSeconds(a: Coordinate, b: Coordinate): number {
 }
 
 /**
- * Sorts items by the distance from their node to the node `near`. Items without a comparable coordinate come last, and
- * ties keep their order. Returns the same array if `near` has no coordinates.
+ * Sorts items by the estimated round-trip time from their node to the node `near`. Items without a comparable
+ * coordinate come last, and ties keep their order. Returns the same array if `near` has no coordinates.
  */
 export function sortNear<Item>(
 	list: readonly Item[],
@@ -44,13 +44,16 @@ export function sortNear<Item>(
 	return Object.freeze(
 		[...list].sort((a, b) => {
 			const [left, right] = [cachedDistance(a), cachedDistance(b)];
-			// Infinity minus Infinity is NaN.
+			// Check for equality first, because both distances may be infinite, and Infinity minus Infinity is NaN.
 			return left === right ? 0 : left - right;
 		}),
 	);
 }
 
-/** Returns the shortest distance within a segment, because coordinates of different segments are not comparable. */
+/**
+ * Returns the shortest distance between two nodes. Only coordinates in the same network segment are comparable, so the
+ * result is Infinity if the nodes share no segment.
+ */
 function distanceBetween(from: readonly CoordinateRecord[], to: readonly CoordinateRecord[]): number {
 	let shortest = Number.POSITIVE_INFINITY;
 	for (const a of from)

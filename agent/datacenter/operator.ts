@@ -2,7 +2,7 @@ import { DiscoError } from "../../lib/errors.ts";
 import type { AutopilotHealth, OperatorEndpoints, Server, ServerPool, WriteOptions } from "../endpoints/index.ts";
 import type { AutopilotContent, LostServer } from "../state/index.ts";
 
-/** The configuration that Consul's first leader writes. */
+/** Autopilot's default configuration, which is the same as Consul's. */
 export const autopilotDefaults: AutopilotContent = Object.freeze({
 	cleanupDeadServers: true,
 	lastContactThresholdMs: 200,
@@ -23,8 +23,8 @@ export function operatorEndpoints(
 	const { store } = server;
 
 	/**
-	 * Removes the matching servers from autopilot's list of lost servers, retrying on a conflict. Returns whether any
-	 * matched.
+	 * Removes the matching servers from autopilot's list of lost servers, and retries if the list was changed
+	 * concurrently. Returns whether any server matched.
 	 */
 	async function forgetLost(matches: (lost: LostServer) => boolean, options: WriteOptions): Promise<boolean> {
 		const { value } = store.autopilot();

@@ -4,12 +4,15 @@ import type { CoordinateRecord, InstanceRecord, QueryService, StringMap } from "
 import { sortNear } from "./near.ts";
 
 /**
- * After sorting by distance, an instance on the `near` node itself is looked for only in this many leading positions,
- * where it is bound to be.
+ * After sorting by distance, only this many leading instances are searched for one on the `near` node itself. Such an
+ * instance has one of the smallest distances, so it sorts close to the front.
  */
 const nearestCount = 10;
 
-/** Returns the instances that match the query, in the order given. */
+/**
+ * Returns the instances that match the query, in their original order. A tag with a leading `!` in the query excludes
+ * the instances that have that tag.
+ */
 export function filterQueryInstances(
 	query: QueryService,
 	instances: readonly InstanceRecord[],

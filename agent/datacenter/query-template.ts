@@ -7,15 +7,15 @@ import type { PreparedQueryContent, PreparedQueryRecord, QueryService, StringMap
 
 /** The values that a template's `${...}` can refer to. */
 interface TemplateContext {
-	/** The name as the client wrote it. */
+	/** The name that the client queried, as the client wrote it. */
 	readonly name: string;
-	/** The template's own name. */
+	/** The name of the template, which is a prefix of the queried name. */
 	readonly prefix: string;
 	/** The match of the regular expression, followed by its groups. */
 	readonly matches: readonly string[];
 }
 
-/** One piece of a template string: either literal text or an expression. */
+/** Renders one piece of a template string, which is either literal text or an expression. */
 type Piece = (context: TemplateContext) => string;
 
 /**
@@ -77,7 +77,10 @@ function matchGroups(regexp: string, name: string): string[] {
 		return groupsOfMatch(pattern, name) ?? [];
 	} catch (error) {
 		if (errorCode(error) !== "WORK_TOO_LONG") throw error;
-		throw new DiscoError("QUERY_INVALID", `the name for a template is too long: ${errorMessage(error)}`);
+		throw new DiscoError(
+			"QUERY_INVALID",
+			`the name is too long to match against the query template: ${errorMessage(error)}`,
+		);
 	}
 }
 
@@ -87,7 +90,10 @@ function compileText(text: string): Piece[] {
 	for (const found of text.matchAll(interpolation)) {
 		const before = text.slice(from, found.index);
 		pieces.push(() => before);
-		pieces.push(found[1] === undefined ? () => "${" : compileExpression(found[1], found[2] === "}", text));
+
+		// `expression` is undefined for the escape sequence, and `closingBrace` is empty if the expression is unterminated.
+		const [, expression, closingBrace] = found;
+		pieces.push(expression === undefined ? () => "${" : compileExpression(expression, closingBrace === "}", text));
 		from = found.index + found[0].length;
 	}
 

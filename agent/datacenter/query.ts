@@ -44,13 +44,19 @@ export function queryEndpoints(server: Server, deps: QueryDependencies): QueryEn
 	const findInstances = async (query: QueryService) =>
 		inSlices(filterQueryInstances(query, (await visibleInstances(server, query.service)).value), server.clock);
 
-	/** Reads the current state without blocking. The index is always 1. */
+	/**
+	 * Performs the usual leader and consistency checks, and then computes `value` without blocking. The result's index is
+	 * always 1.
+	 */
 	async function readOnce<Value>(options: ReadOptions, value: () => Value | Promise<Value>) {
 		const result = await server.read({ ...options, minIndex: 0 }, () => ({ index: 1, value: undefined }));
 		return { ...result, value: await value() };
 	}
 
-	/** Writes a query. Errors from the state store get the prefix that Consul adds. */
+	/**
+	 * Writes a query. `existing` is true for an update and false for a new query. Errors from the state store get the
+	 * prefix that Consul adds.
+	 */
 	async function storeQuery(query: PreparedQueryContent, existing: boolean, options: WriteOptions): Promise<void> {
 		try {
 			await server.write(options, { kind: "query-set", query, existing });
@@ -125,8 +131,9 @@ export function queryEndpoints(server: Server, deps: QueryDependencies): QueryEn
 	}
 
 	/**
-	 * Returns the name of the node from which distances are measured, or an empty string. The request takes precedence
-	 * over the query.
+	 * Returns the name of the node from which distances are measured, or an empty string. The request's `near` takes
+	 * precedence over the query's. `_agent` means the agent that received the request, and `_ip` the node with the
+	 * client's address.
 	 */
 	function resolveNearNode(service: QueryService, { near = "", agentNode, sourceIp }: QuerySource): string {
 		const wanted = near === "" ? service.near : near;
@@ -139,14 +146,16 @@ export function queryEndpoints(server: Server, deps: QueryDependencies): QueryEn
 		async create(query, options) {
 			assertQuery(query);
 			const id = uuid(deps.random);
-			await storeQuery({ ...query, id }, false, options);
+			const existing = false;
+			await storeQuery({ ...query, id }, existing, options);
 			return id;
 		},
 		async update(query, options) {
 			assertId(query.id, "Prepared Query lookup failed: ");
 			// If the query does not exist, that is reported before any error in its new content.
 			if (store.preparedQuery(query.id).value !== undefined) assertQuery(query);
-			await storeQuery(query, true, options);
+			const existing = true;
+			await storeQuery(query, existing, options);
 		},
 		async delete(id, options) {
 			assertId(id, "Prepared Query lookup failed: ");

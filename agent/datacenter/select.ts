@@ -12,13 +12,17 @@ interface InstanceCriteria {
 
 type Instances = QueryResult<readonly InstanceRecord[]>;
 
-/** Returns a function that keeps the matching instances. The index remains that of the whole service. */
+/**
+ * Returns a function that filters a service's instances by the criteria. It keeps the result's index, which is that of
+ * the unfiltered service.
+ */
 export function instanceSelector(selections: Selections, criteria: InstanceCriteria): (result: Instances) => Instances {
 	const tags = (criteria.tags ?? []).map((tag) => tag.toLowerCase());
 	const nodeMeta = Object.entries(criteria.nodeMeta ?? {});
 	const passing = criteria.passing ?? false;
 	if (tags.length === 0 && nodeMeta.length === 0 && !passing) return (result) => result;
 
+	// `selections` caches filtered lists under this key, so that queries with the same criteria share the work.
 	const selectionKey =
 		tags.length === 0 && nodeMeta.length === 0 ? "passing" : JSON.stringify([tags, nodeMeta, passing]);
 	const keep = ({ node, service, checks }: InstanceRecord) =>
@@ -28,7 +32,10 @@ export function instanceSelector(selections: Selections, criteria: InstanceCrite
 	return ({ index, value }) => ({ index, value: selections.select(value, selectionKey, keep) });
 }
 
-/** Uses an indexed loop, which is several times faster than `every` on frozen arrays. */
+/**
+ * Returns whether all checks are passing. It uses an indexed loop, which is several times faster than `every` on frozen
+ * arrays.
+ */
 function allPass(checks: readonly CheckRecord[]): boolean {
 	for (let at = 0; at < checks.length; at++) if (checks[at]?.status !== "passing") return false;
 	return true;

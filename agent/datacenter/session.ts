@@ -24,7 +24,7 @@ const ttlMinMsDefault = 10_000;
 const ttlMaxMs = 24 * 3600_000;
 /** A session expires after its TTL times this factor, so that a late renewal still counts. */
 const ttlGraceFactor = 2;
-/** Maximum number of keys that are listed for each session. */
+/** Maximum number of locked keys that `locks` lists for each session. */
 const keysMax = 1_000;
 /** The delay before retrying a failed attempt to destroy an expired session. */
 const retryMs = 1_000;
@@ -66,7 +66,7 @@ export function sessionEndpoints(
 				const options = { datacenter: "", token: "", note: "the TTL expired" };
 				server
 					.write(options, { kind: "session-destroy", id, origin: createWriteOrigin(options, clock) })
-					// The datacenter has no quorum, or the log is full, so try again later.
+					// The write fails if the datacenter has no quorum or the log is full, so try again later.
 					.catch((error: unknown) => {
 						logger.warn("failed to end an expired session; trying again", { session: id, error: errorMessage(error) });
 						if (isLeader()) expireAfter(retryMs, id);
@@ -82,8 +82,9 @@ export function sessionEndpoints(
 	}
 
 	/**
-	 * Restarts the TTLs of all sessions. Sessions survive a server restart, a snapshot restore and a leader change, but
-	 * only the previous leader knew when they were last renewed. Only the leader runs TTL timers.
+	 * Restarts the TTLs of all sessions after a server restart, a snapshot restore or a leader change. Renewals are not
+	 * replicated, so a new leader does not know how much time is left and has to grant the full TTL. Only the leader runs
+	 * TTL timers.
 	 */
 	function renewAll(): void {
 		for (const id of [...timers.keys()]) cancelExpiry(id);

@@ -10,10 +10,7 @@ import {
 import type { ServiceContent, TxnError, TxnOperation, TxnOutcome } from "../state/index.ts";
 import type { LockDelays } from "./lock-delays.ts";
 
-/**
- * The KV verbs that write. Unknown verbs do not count as writes, because Consul rejects them only when it executes
- * them.
- */
+/** The KV verbs that write. An unknown verb counts as a read and is rejected when it is executed, as in Consul. */
 const kvVerbsThatWrite = new Set(["set", "cas", "lock", "unlock", "delete", "delete-cas", "delete-tree"]);
 const uuidPattern = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
 
@@ -74,7 +71,10 @@ function withDefaultId(operation: TxnOperation): TxnOperation {
 	return operation;
 }
 
-/** Returns an error, with Consul's message, for each operation that is rejected before anything is executed. */
+/**
+ * Returns an error, with Consul's message, for each operation that is rejected before anything is executed. `denied`
+ * maps the positions of operations that the token may not perform to their error messages.
+ */
 function validateOperations(
 	operations: readonly TxnOperation[],
 	lockDelays: LockDelays,
@@ -112,8 +112,8 @@ function contentError(operation: TxnOperation): string | undefined {
 }
 
 /**
- * Rejects a service without a name, because it could never be looked up. A delete with neither an ID nor a name is
- * accepted.
+ * Returns an error message if the service has no name, because it could never be looked up, or if it has a wildcard
+ * address. A delete with neither an ID nor a name is accepted.
  */
 function serviceError(verb: string, { id, service, address }: ServiceContent): string | undefined {
 	if (verb === "get") return undefined;

@@ -19,6 +19,7 @@ export interface ServiceCandidate extends ServiceName {
  * - a name that the client sent as punycode (`xn--...`)
  */
 export function otherServiceNames(labels: readonly string[], type: number): readonly ServiceCandidate[] {
+	// These are the labels to the left of `.service`.
 	const left = splitName(labels, type)?.left ?? [];
 	const decoded = unicodeLabels(left);
 	if (decoded === undefined) return [...portNames(left), ...dottedNames(left)];
@@ -30,7 +31,10 @@ export function unicodeName(name: string): string | undefined {
 	return unicodeLabels(name.split("."))?.join(".");
 }
 
-/** Interprets the labels as `[TAG.]PORT.port.SERVICE`, like Consul 1.22, and also as a port with dots in its name. */
+/**
+ * Interprets the labels as `[TAG.]PORT.port.SERVICE`, like Consul 1.22. As a second choice, all labels before `port`
+ * are taken as the port's name, which may contain dots.
+ */
 function portNames(left: readonly string[]): readonly ServiceCandidate[] {
 	const at = left.lastIndexOf("port");
 	if (at < 1 || at === left.length - 1) return [];
@@ -39,6 +43,7 @@ function portNames(left: readonly string[]): readonly ServiceCandidate[] {
 	return at === 1 ? [usual] : [usual, { service, tag: "", portName: left.slice(0, at).join(".") }];
 }
 
+/** Interprets the last 2, 3, ... labels as the service's name, and the labels before them as the tag. */
 function dottedNames(left: readonly string[]): readonly ServiceName[] {
 	const last = left.at(-1) ?? "";
 	if (left.length > 2 && left[0]?.startsWith("_") === true && last.startsWith("_")) {

@@ -21,10 +21,14 @@ export interface AnswerContext {
 	 */
 	readonly wan: boolean;
 	readonly options: Pick<DnsConfig, "aRecordLimit" | "additionalNodeMetaTxt">;
+	/** Called for each instance or node that cannot be included in the answer. */
 	readonly onLeftOut?: ReportLeftOut | undefined;
 }
 
-/** Maps each host name that is used as an address to the records that it resolved to, in order. */
+/**
+ * Maps each host name that is used as an address to the records that it resolved to, in order. Resolving such a name is
+ * called following it.
+ */
 export type FollowedNames = ReadonlyMap<string, readonly DnsRecord[]>;
 
 interface Answers {
@@ -227,13 +231,13 @@ export function srvKey(instance: InstanceRecord, context: AnswerContext): string
 	return `${node.node}\0${address}\0${choosePort(instance, context.wan)}`;
 }
 
-/**
- * Where an instance or node can be reached. If `encoded` is set, the SRV target is the hex-encoded address instead of
- * the node's name.
- */
+/** Where an instance or node can be reached. */
 type ResolvedAddress =
+	/** An IP address. If `encoded` is set, the SRV target is the hex-encoded address instead of the node's name. */
 	| { readonly kind: "address"; readonly address: IpAddress; readonly encoded: boolean }
+	/** A host name, which still has to be resolved. */
 	| { readonly kind: "name"; readonly name: string }
+	/** Neither an IP address nor a host name, so the instance or node is left out of answers. */
 	| { readonly kind: "nowhere"; readonly reason: string };
 
 /**
@@ -249,7 +253,8 @@ export function resolveInstanceAddress(instance: InstanceRecord, context: Answer
 
 	if (withoutTrailingDot(serviceAddress) === context.owner) {
 		const node = resolveNodeAddress(instance.node, context);
-		// As observed in Consul, the SRV target is the node's name even if the node's address was translated.
+		// As observed in Consul, the SRV target is then the node's name, even if one of the node's tagged addresses was
+		// chosen.
 		if (node.kind === "address") return { ...node, encoded: false };
 	}
 	return parseHostName(serviceAddress);
@@ -258,6 +263,7 @@ export function resolveInstanceAddress(instance: InstanceRecord, context: Answer
 function resolveNodeAddress(node: NodeRecord, context: AnswerContext): ResolvedAddress {
 	const text = chooseAddress(node.address, node.taggedAddresses ?? noAddresses, context);
 	const address = parseIpAddress(text);
+	// The node's name resolves to its main address, so a tagged address has to be encoded in the SRV target.
 	if (address !== undefined) return { kind: "address", address, encoded: text !== node.address };
 	return parseHostName(text);
 }
@@ -274,9 +280,10 @@ function withoutTrailingDot(name: string): string {
 
 /**
  * Chooses between an address and its tagged variants: `lan_ipv4` for A, `lan_ipv6` for AAAA, and `lan_ipv6` before
- * `lan_ipv4` for other types. Without such a tag, the address itself is used. For names in another datacenter, each
- * `wan` variant that is set replaces only its own counterpart, so `lan_ipv4` wins over a plain `wan`, as observed in
- * Consul.
+ * `lan_ipv4` for other types. Without such a tag, the address itself is used.
+ *
+ * For names in another datacenter, `wan` replaces the address itself, `wan_ipv4` replaces `lan_ipv4`, and `wan_ipv6`
+ * replaces `lan_ipv6`, if they are set. So `lan_ipv4` still wins over a plain `wan`, as observed in Consul.
  */
 function chooseAddress(address: string, tagged: StringMap, { type, wan }: Pick<AnswerContext, "type" | "wan">): string {
 	const plain = wan ? (tagged["wan"] ?? address) : address;

@@ -1,6 +1,7 @@
 import { headerBytes } from "./message.ts";
 import { recordType } from "./records.ts";
 
+/** The largest offset that a compression pointer can hold in its 14 bits (RFC 1035 section 4.1.4). */
 const pointerMax = 0x3fff;
 
 /** Record types whose data is a single name that may be compressed (RFC 1035 section 3.3, RFC 3597 section 4). */
@@ -19,11 +20,13 @@ const fixedBytes = 10;
  * copied, which is safe because an uncompressed reply has no pointers to earlier names.
  */
 export function compressNames(reply: Buffer): Buffer {
+	// The header has the number of questions at offset 4, and the record counts of the three sections at 6, 8 and 10.
 	const recordCount = reply.readUInt16BE(6) + reply.readUInt16BE(8) + reply.readUInt16BE(10);
 	if (reply.readUInt16BE(4) !== 1 || recordCount === 0) return reply;
 	const questionNameEnd = plainNameEnd(reply, headerBytes);
 	if (questionNameEnd === undefined) return reply;
 
+	// Maps each name suffix that has been written to its offset in the output.
 	const offsets = new Map<string, number>();
 	const pieces: Buffer[] = [];
 	let written = 0;
@@ -40,6 +43,7 @@ export function compressNames(reply: Buffer): Buffer {
 		return compressedName.length;
 	};
 
+	// The question's name is followed by 4 bytes for its type and class.
 	let position = questionNameEnd + 4;
 	copy(reply.subarray(0, position));
 	recordOffsets(reply.subarray(headerBytes, questionNameEnd), headerBytes, offsets);
@@ -55,6 +59,7 @@ export function compressNames(reply: Buffer): Buffer {
 
 		copyName(reply.subarray(position, nameEnd));
 		if (isName) {
+			// Compressing the name changes the data's length, which is the last of the fixed fields.
 			const fixed = Buffer.from(reply.subarray(nameEnd, contentStart));
 			copy(fixed);
 			fixed.writeUInt16BE(copyName(reply.subarray(contentStart, end)), fixedBytes - 2);
@@ -95,8 +100,8 @@ function compressName(name: Buffer, offsets: ReadonlyMap<string, number>): Buffe
 }
 
 /**
- * Records the offset of each suffix of the name that is written out in full. The remaining suffixes are already
- * recorded.
+ * Records the offset of each suffix of a name that is written at `start`. It stops at the first suffix that is already
+ * known, because that part is written as a pointer and its own suffixes are known too.
  */
 function recordOffsets(name: Buffer, start: number, offsets: Map<string, number>): void {
 	for (let position = 0; name[position] !== 0; position += 1 + (name[position] ?? 0)) {

@@ -13,11 +13,14 @@ const addressBytes: Readonly<Record<number, number>> = { [recordType.A]: 4, [rec
 
 /**
  * Returns the addresses and aliases in another DNS server's reply to a single question, or undefined if the reply is
- * malformed. All other records are hidden from dns-packet, because it trusts the counts in the header and can take half
- * a second to decode them.
+ * malformed. The dns-packet library does the decoding. All other records are hidden from it first, because it trusts
+ * the counts in the header and can take half a second to decode a crafted reply.
  */
 export function decodeAddresses(reply: Buffer): readonly Answer[] | undefined {
 	if (reply.length < headerBytes || reply.readUInt16BE(4) !== 1) return undefined;
+	/**
+	 * Cap the number of answers (offset 6), and set the counts of the authority and additional sections (8 and 10) to 0.
+	 */
 
 	const copy = Buffer.from(reply);
 	const count = Math.min(answersMax, reply.readUInt16BE(6));
@@ -36,8 +39,8 @@ export function decodeAddresses(reply: Buffer): readonly Answer[] | undefined {
 }
 
 /**
- * Changes a record's type to NULL unless it is an address or an alias. Returns the record's end offset, or undefined if
- * it is malformed.
+ * Changes a record's type to NULL, which dns-packet does not parse, unless it is an address or an alias. Returns the
+ * record's end offset, or undefined if it is malformed.
  */
 function simplifyRecord(packet: Buffer, start: number): number | undefined {
 	const fixedStart = skipName(packet, start);

@@ -2,7 +2,8 @@ import type { Random } from "../../lib/env/index.ts";
 
 /**
  * Returns a copy of the array in random order (Fisher-Yates from the front). The first elements depend only on the
- * first random numbers, so `NumberDrawer` can stop once an answer is full and still choose the same elements.
+ * first random numbers. `NumberDrawer`, which the fast path uses, can therefore stop once an answer is full and still
+ * choose the same elements as this function.
  */
 export function drawAll<Item>(items: readonly Item[], random: Random): Item[] {
 	const drawn = [...items];
@@ -20,6 +21,7 @@ export function drawAll<Item>(items: readonly Item[], random: Random): Item[] {
  * to come first (Efraimidis and Spirakis 2006). Elements with a weight of 0 come last.
  */
 export function drawWeighted<Item>(items: readonly Item[], weightOf: (item: Item) => number, random: Random): Item[] {
+	// Each item gets a random arrival time that is exponentially distributed, with its weight as the rate.
 	const arrival = (weight: number) =>
 		weight > 0 ? -Math.log(1 - random.next()) / weight : Number.MAX_VALUE * (0.5 + random.next() / 2);
 	return items
@@ -31,6 +33,7 @@ export function drawWeighted<Item>(items: readonly Item[], weightOf: (item: Item
 /** Draws distinct random numbers below `count`. The cost depends only on how many are drawn. */
 export class NumberDrawer {
 	readonly #numbers: Int32Array;
+	/** For each position of the current draw, the position that it was swapped with, so that the swaps can be undone. */
 	readonly #swapped: Int32Array;
 
 	constructor(count: number) {
@@ -38,7 +41,7 @@ export class NumberDrawer {
 		this.#swapped = new Int32Array(count);
 	}
 
-	/** Passes numbers to `take` in the order of `drawAll`, until `take` returns true. */
+	/** Passes numbers to `take` in the order that `shuffleFromFront` would produce, until `take` returns true. */
 	draw(random: Random, take: (number: number) => boolean): void {
 		const numbers = this.#numbers;
 		const count = numbers.length;

@@ -3,6 +3,12 @@ import { headerBytes, messageBytesMax } from "./message.ts";
 import type { PreparedAnswers, PreparedRecord, PreparedTarget } from "./prepared-answers.ts";
 import { recordType } from "./records.ts";
 
+// Assembles the responses of the DNS fast path (`fast-path.ts`) from records that were encoded ahead of time.
+//
+// The target of an SRV record is either `<node>.node.<datacenter>.<domain>` or `<hex>.addr.<datacenter>.<domain>`. Its
+// second label, `node` or `addr`, is called its kind. Names are compressed: a 2-byte pointer replaces a suffix that
+// occurs earlier in the message. A pointer has 14 bits, so it reaches only offsets up to `pointerMax`.
+
 /** The parts of a question that determine the bytes of its answer. */
 export interface FastQuestion {
 	readonly id: number;
@@ -11,17 +17,18 @@ export interface FastQuestion {
 	/** Name, type and class, as received. */
 	readonly wire: Buffer;
 	/**
-	 * Offset of `<datacenter>.<domain>` in the packet; 0 if the question does not contain it, or spells the datacenter
-	 * differently.
+	 * Offset of `<datacenter>.<domain>` in the packet. It is 0 if the question does not contain the datacenter, or does
+	 * not spell it exactly as the answer does.
 	 */
 	readonly datacenterOffset: number;
-	/** Undefined if the question has no OPT record. */
+	/** The UDP size that the client advertised with EDNS. Undefined if the question has no OPT record. */
 	readonly udpSizeBytes: number | undefined;
 }
 
 /**
- * Which additional records to send: `all` of them plus OPT, or, in a truncated answer, one `matching` record per
- * target.
+ * Which additional records to send:
+ * - `all`: every additional record, plus the OPT record
+ * - `matching`: only one address record per SRV target, as in a truncated answer
  */
 export type Additional = "all" | "matching";
 
@@ -34,7 +41,10 @@ const kindLabels = { node: Buffer.from("\x04node", "latin1"), addr: Buffer.from(
 
 /** One buffer is enough, because only one message is written at a time. */
 const scratch = Buffer.alloc(messageBytesMax);
-/** Numbers the calls of `chooseRecords`, so that `chosenIn` never has to be cleared. */
+/**
+ * Counts the calls of `chooseRecords`. Each call marks the records that it chooses with its own number in `chosenIn`,
+ * so the marks of earlier calls never have to be cleared.
+ */
 let drawNumber = 0;
 
 /** Chooses up to `countMax` distinct records at random, and returns them in the order in which to send them. */
@@ -61,6 +71,7 @@ export function uncompressedAnswerBytes(
 	chosen: readonly PreparedRecord[],
 	additional: Additional,
 ): number {
+	// The question ends with 4 bytes for its type and class.
 	const ownerBytes = wire.length - 4;
 	let bytes = headerBytes + wire.length + (additional === "all" && udpSizeBytes !== undefined ? optBytes + 4 : 0);
 
@@ -84,6 +95,7 @@ export function countFitting(
 	bytesMax: number,
 ): number | undefined {
 	const seenTargets = new Set<number>();
+	// The kinds of targets (true for `node`, false for `addr`) whose suffix a pointer can reach.
 	const pointableKinds = new Set<boolean>();
 	let answersEnd = headerBytes + question.wire.length;
 	let additionalBytes = 0;
@@ -108,16 +120,22 @@ export function countFitting(
 
 /** Offsets of names in the message that is being written. */
 interface NameOffsets {
+	/** Maps the number of an SRV target to the offset of its name. */
 	readonly targets: Map<number, number>;
+	/** Maps the number of a node to the offset of its name, for nodes that are not themselves SRV targets. */
 	readonly nodes: Map<number, number>;
 	/** Offset of `node.<datacenter>.<domain>`; 0 until it has been written. */
 	node: number;
 	/** Offset of `addr.<datacenter>.<domain>`; 0 until it has been written. */
 	addr: number;
+	// Offset of `<datacenter>.<domain>`; 0 until it has been written.
 	datacenter: number;
 }
 
-/** Writes an answer that is byte-identical to the general path's. Returns undefined if it would exceed 64 KiB. */
+/**
+ * Writes an answer that is byte-identical to the one that the general path (`message.ts`) encodes. Returns undefined if
+ * it would exceed 64 KiB.
+ */
 export function writeAnswer(
 	question: FastQuestion,
 	chosen: readonly PreparedRecord[],
@@ -126,6 +144,7 @@ export function writeAnswer(
 	const { wire } = question;
 	scratch.writeUInt16BE(question.id, 0);
 	scratch.writeUInt16BE(question.flags, 2);
+	// These two counts are written together: one question, and the number of answers.
 	scratch.writeUInt32BE(0x10000 | chosen.length, 4);
 	scratch.writeUInt16BE(0, 8);
 	scratch.set(wire, headerBytes);
@@ -213,6 +232,8 @@ class AnswerWriter {
 		if (offsets.datacenter === 0 && datacenterStart <= pointerMax) offsets.datacenter = datacenterStart;
 	}
 
+	// Writes an additional record: the owner name `<label>.<kind>.<datacenter>.<domain>`, compressed as far as possible,
+	// followed by `rest`. `table` maps `nameNumber` to the name's offset if the name has been written before.
 	#writeAdditional(
 		table: Map<number, number>,
 		nameNumber: number,

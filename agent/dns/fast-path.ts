@@ -20,10 +20,10 @@ import type { ResponderDependencies } from "./responder-dependencies.ts";
 import { answersMaxFor, sizeLimitsFor, stepwiseBytesMax, udpAnswersMax } from "./truncate.ts";
 
 /**
- * Answers A, AAAA and SRV questions for services without decoding them. The second time a question arrives, its records
- * are encoded and then cached until the service's instances change. Each answer is a selection of these records, and is
- * byte-identical to what the general path (`lookup.ts`, `answers.ts`, `truncate.ts`) would send; `fast-path.test.ts`
- * compares the two.
+ * Answers A, AAAA and SRV questions for services without fully decoding them. The second time a question arrives, its
+ * records are encoded and then cached until the service's instances change. Each answer is a selection of these
+ * records, and is byte-identical to what the general path (`lookup.ts`, `answers.ts`, `truncate.ts`) would send;
+ * `fast-path.test.ts` compares the two.
  *
  * Returns undefined for questions that must take the general path. These include questions that need a request to a
  * server, because the network then accounts for most of the time anyway.
@@ -44,13 +44,14 @@ interface Plan {
 	readonly service: string;
 	readonly read: ReadOptions & { readonly tags?: readonly string[] };
 	readonly context: AnswerContext;
-	/** Same as in `FastQuestion`. */
+	/** Offset of `<datacenter>.<domain>` in the question's packet, or 0 if it does not contain the datacenter. */
 	readonly datacenterOffset: number;
 	/** The instances that `prepared` was built from. */
 	instances: readonly InstanceRecord[] | undefined;
 	prepared: PreparedAnswers | undefined;
-	/** The clients that were recorded for this name in the current period. */
+	/** The clients that were recorded as consumers of this name in the current `LookupPeriod`. */
 	readonly clients: Set<string>;
+	// The client that sent the previous question. Comparing with it is cheaper than a lookup in `clients`.
 	latestClient: string;
 }
 
@@ -58,6 +59,7 @@ interface ParsedQuestion {
 	readonly id: number;
 	readonly flags: number;
 	readonly type: number;
+	/** The offset at which the question section ends. */
 	readonly end: number;
 	readonly udpSizeBytes: number | undefined;
 }
@@ -75,8 +77,8 @@ export function createFastPath(deps: ResponderDependencies): FastPath {
 		if (plan === undefined) return undefined;
 		plans.set(plan.key, plan, 0);
 
-		// Prepare the answer only when the question is repeated: resolvers that vary the case of names send each spelling
-		// once.
+		// Prepare the answer only when the question is repeated. Some resolvers randomize the case of names and so send
+		// each spelling only once, which would make the preparation a waste.
 		return undefined;
 	}
 
@@ -110,8 +112,8 @@ export function createFastPath(deps: ResponderDependencies): FastPath {
 	}
 
 	/**
-	 * Clears the clients of every name, including names that are no longer queried, so that they do not pile up in
-	 * memory.
+	 * Starts a new period by clearing the recorded clients of every name. This includes names that are no longer queried,
+	 * so that their clients do not pile up in memory.
 	 */
 	function beginPeriod(next: LookupPeriod): void {
 		period = next;
@@ -167,6 +169,8 @@ export function createFastPath(deps: ResponderDependencies): FastPath {
 			);
 		};
 
+		// The client accepts only 512 bytes over UDP, so `udp_answer_limit` applies. If even that many records may not fit,
+		// leave the truncation to the general path.
 		if (limits.isPlain && total > udpAnswersMax(options.udpAnswerLimit)) {
 			const countMax = udpAnswersMax(options.udpAnswerLimit);
 			if (countMax === 0) return undefined;
@@ -177,8 +181,9 @@ export function createFastPath(deps: ResponderDependencies): FastPath {
 		}
 
 		const countMax = answersMaxFor(transport, isSrv);
-		// Before truncation, the size of an answer includes the additional records of answers that were not chosen. So
-		// continue only if the answer is certain to be truncated.
+		// If there are more SRV records than `countMax`, the general path measures the message with the additional records
+		// of all of them, which is not done here. So continue only if those records alone exceed the size limit, because
+		// the answer is then certain to be truncated.
 		if (isSrv && total > countMax && total * smallestAdditionalBytes <= limits.searchMax) return undefined;
 
 		const chosen = chooseRecords(prepared, Math.min(total, countMax), deps.random);
@@ -186,6 +191,8 @@ export function createFastPath(deps: ResponderDependencies): FastPath {
 		const bytes = whole?.length ?? Number.POSITIVE_INFINITY;
 		if (bytes <= limits.plainMax || (whole !== undefined && chosen.length <= 1)) return whole;
 
+		// The answer is too large. Like the general path, remove at least one record unless it is far over the limit, in
+		// which case keep exactly as many as fit.
 		const fitting = countFitting(question, chosen, limits.plainMax);
 		if (fitting === undefined) return undefined;
 		const isFarOverLimit = bytes - limits.searchMax > stepwiseBytesMax;
@@ -218,6 +225,8 @@ function parse(packet: Buffer): ParsedQuestion | undefined {
 	// Require one question, empty answer and authority sections, and at most one additional record.
 	if (packet.readUInt32BE(4) !== 0x10000 || packet[8] !== 0 || packet[9] !== 0 || packet[10] !== 0) return undefined;
 
+	// Skip the name. A label has at most 63 bytes and a name at most 255. The name's final zero byte, the type and the
+	// class take 5 more bytes.
 	let at = headerBytes;
 	for (let label = packet[at] as number; label !== 0; label = packet[at] as number) {
 		at += 1 + label;
@@ -228,8 +237,9 @@ function parse(packet: Buffer): ParsedQuestion | undefined {
 	const type = packet.readUInt16BE(at + 1);
 	if (type !== recordType.A && type !== recordType.AAAA && type !== recordType.SRV) return undefined;
 
-	const udpSizeBytes = packet[11] === 0 ? undefined : readBareOptSize(packet, end);
-	if (length !== end + (packet[11] === 0 ? 0 : bareOptBytes) || udpSizeBytes === null) return undefined;
+	const hasAdditional = packet[11] !== 0;
+	const udpSizeBytes = hasAdditional ? readBareOptSize(packet, end) : undefined;
+	if (length !== end + (hasAdditional ? bareOptBytes : 0) || udpSizeBytes === null) return undefined;
 
 	return {
 		id: packet.readUInt16BE(0),

@@ -10,6 +10,7 @@ import type { Reply, Responder } from "./responder.ts";
 /** A `Responder` that always receives the client's IP address. */
 export type ClientResponder = (packet: Buffer, transport: Transport, client: string) => Reply | Promise<Reply>;
 
+/** A responder that is protected by the rate limit. */
 export interface Guard {
 	readonly respond: ClientResponder;
 	/** Number of questions that were dropped because their client exceeded its limit. */

@@ -27,7 +27,8 @@ import type { PreparedQueries } from "./prepared-queries.ts";
 import { type DnsRecord, isEncodableName, recordType } from "./records.ts";
 
 /**
- * The result of a lookup. The kinds without an answer are:
+ * The result of a lookup. Its kind is one of:
+ * - `found`: the name exists, and `answers` holds its records
  * - `no-data`: the name exists, but has no records of the requested type (NOERROR with SOA)
  * - `empty`: like `no-data`, for the cases in which Consul sends no SOA
  * - `no-name`: NXDOMAIN
@@ -76,7 +77,10 @@ const followedRecordsMax = 5;
 /** The service under which the servers register themselves. */
 const serverService = "consul";
 
-/** Returns the zone's records for a name and question type. SOA and NS questions are answered elsewhere. */
+/**
+ * Returns the zone's records for a name and question type. `depth` is the number of aliases that may still be followed.
+ * SOA and NS questions are answered elsewhere.
+ */
 export async function lookUp(
 	name: string,
 	zone: ZoneName,
@@ -130,7 +134,8 @@ async function lookUpService(
 ): Promise<Outcome> {
 	const { options } = context;
 	const { service, value, knownLeader } = await findService(query, zone, partial.type, context);
-	// Consul's lookup fails for `_._tag.service`, so the answer is SERVFAIL, which does not say whether the name exists.
+	// A name such as `_._tag.service` has an empty service name. Consul's lookup fails for it, so the answer is SERVFAIL
+	// rather than NXDOMAIN.
 	if (query.service === "") return outcome("failed", { reason: "the service's name is empty" });
 
 	const instances = value.filter((instance) => isServed(instance, options.onlyPassing));
@@ -159,7 +164,8 @@ function withNamedPort(instance: InstanceRecord, name: string): readonly Instanc
 	if (port === undefined) return [];
 
 	const tagged = Object.entries(service.taggedAddresses ?? {});
-	// The ports of tagged addresses belong to the default port, so clear them.
+	// The ports in tagged addresses are translations of the service's default port, so they do not apply to the named
+	// port.
 	const taggedAddresses = Object.fromEntries(tagged.map(([tag, { address }]) => [tag, { address, port: 0 }]));
 	return [{ ...instance, service: { ...service, port, taggedAddresses } }];
 }
@@ -213,12 +219,15 @@ async function runQuery(
 		context,
 		depth,
 	);
+	// A prepared query can order its instances by distance from the client, so its answer is valid only for the client's
+	// subnet. NXDOMAIN is the same for everyone.
 	return { ...found, subnetIsGlobal: found.kind === "no-name" };
 }
 
-/** Maximum TTL of a stale answer. Clients then retry soon, and see changes within a second of the end of the outage. */
+/** Maximum TTL of a stale answer. It is short so that clients see changes within a second after the outage ends. */
 const staleTtlSecondsMax = 1;
 
+/** Returns whether a result counts as stale: it was read without a known leader, and `stale_if_error` is on. */
 function isStaleResult(knownLeader: boolean, { staleIfErrorMs }: DnsConfig): boolean {
 	return staleIfErrorMs > 0 && !knownLeader;
 }
@@ -253,6 +262,7 @@ async function lookUpNode(
 
 	const read = readOptions(query.datacenter, lookup);
 	const usual = await lookup.endpoints.catalog.node(query.node, read);
+	// If no node has this name, it may be the punycode form of a Unicode name.
 	const other = usual.value === undefined && !lookup.compat ? unicodeName(query.node) : undefined;
 	const { value, knownLeader } = other === undefined ? usual : await lookup.endpoints.catalog.node(other, read);
 	if (value === undefined) return outcome("no-name", { reason: `node "${query.node}" does not exist` });
@@ -300,7 +310,10 @@ export async function lookUpNameservers(zone: ZoneName, context: LookupContext):
 	};
 }
 
-/** Maps each address to its first node. Cached per node list, which stays the same object until something changes. */
+/**
+ * For each list of nodes, maps each address to the first node that has it. The list stays the same object until a node
+ * changes, so it serves as the cache key.
+ */
 const nodesByAddress = new WeakMap<readonly NodeRecord[], ReadonlyMap<string, NodeRecord>>();
 
 /** Returns the name of the node that has this address or, failing that, the name of a service registered with it. */
@@ -326,8 +339,8 @@ export async function lookUpReverse(address: string, context: LookupContext): Pr
 }
 
 /**
- * Returns the key that orders instances by node, then service ID. If several services share an address, Consul answers
- * with the first.
+ * Returns the key that orders instances by node, then service ID. If several services share an address, a reverse
+ * lookup returns the first in this order, as in Consul.
  */
 function sortKey({ service }: InstanceRecord): string {
 	return `${service.node.toLowerCase()}\0${service.id.toLowerCase()}`;
@@ -347,6 +360,7 @@ function indexByAddress(nodes: readonly NodeRecord[]): ReadonlyMap<string, NodeR
 	return index;
 }
 
+/** Resolves the host names that instances use in place of IP addresses. */
 async function followNames(names: readonly string[], context: LookupContext, depth: number): Promise<FollowedNames> {
 	if (names.length === 0) return new Map();
 	const followed = await Promise.all(

@@ -1,6 +1,12 @@
 import type { DnsRecord, Sections } from "./records.ts";
 import { recordType, responseCode } from "./records.ts";
 
+// Decodes DNS questions and encodes responses (RFC 1035 section 4.1). The 12-byte header consists of six 16-bit fields:
+// the ID (offset 0), the flags (2), and the numbers of questions (4), answers (6), authority records (8) and additional
+// records (10). A record consists of its owner name, 10 bytes of fixed fields (type, class, TTL, data length) and its
+// data. A name is a sequence of labels, each preceded by its length, and ends with a zero byte or with a pointer to an
+// earlier name.
+
 export const headerBytes = 12;
 /** Maximum size of a message, because its length has 16 bits on TCP. */
 export const messageBytesMax = 65_535;
@@ -14,7 +20,7 @@ const flagRecursionDesired = 0x0100;
 const flagRecursionAvailable = 0x0080;
 const flagCheckingDisabled = 0x0010;
 const flagAuthenticData = 0x0020;
-/** The flags that a refusal copies from the question. */
+/** The flags that an error reply (FORMERR or NOTIMP) copies from the question. */
 const refusedFlagsKept =
 	flagTruncated | flagRecursionDesired | flagRecursionAvailable | flagAuthenticData | flagCheckingDisabled;
 const optionClientSubnet = 8;
@@ -48,8 +54,11 @@ export interface QueryMessage {
 }
 
 /**
- * How to handle a packet: answer the question, send `reply` (FORMERR or NOTIMP), or ignore it. Packets are ignored if
- * they are too short or are answers themselves, because answering an answer could cause an endless loop.
+ * How to handle a packet:
+ * - "query": answer the question
+ * - "refuse": send `reply`, which is a FORMERR or NOTIMP error
+ * - "ignore": send nothing, because the packet is too short or is itself a response, and answering a response could
+ *   cause an endless loop
  */
 type Decoded =
 	| { readonly kind: "query"; readonly query: QueryMessage }
@@ -88,7 +97,7 @@ export function decodeQuery(packet: Buffer): Decoded {
 	return { kind: "query", query: edns === undefined ? query : { ...query, edns } };
 }
 
-/** Returns a refusal with the question's id and flags, and the question itself if it could be read. */
+/** Builds an error reply with the question's ID and flags, and with the question itself if it could be read. */
 function refuse(packet: Buffer, opcode: number, code: number, question?: Question): Decoded {
 	const header = Buffer.alloc(headerBytes);
 	header.writeUInt16BE(packet.readUInt16BE(0), 0);
@@ -225,6 +234,7 @@ export function encodedBytes(response: ResponseMessage, compress: boolean): numb
 	return write(response, compress) ?? Number.POSITIVE_INFINITY;
 }
 
+/** Writes the message into `scratch`. Returns its length, or undefined if it is too large. */
 function write(response: ResponseMessage, compress: boolean): number | undefined {
 	const writer = new MessageWriter(response.query.question, compress);
 	writer.header(response);
@@ -235,14 +245,23 @@ function write(response: ResponseMessage, compress: boolean): number | undefined
 	return writer.at;
 }
 
-/** Maximum size of a record: three uncompressed names and the fixed fields of SOA. TXT data is counted separately. */
+/**
+ * Maximum size of a record: three uncompressed names and the fixed fields of a SOA record, which is the largest kind
+ * apart from TXT. TXT data is counted separately.
+ */
 const recordBytesMax = 2 * 256 + 256 + 40;
 /** An extended error (RFC 8914, option 15) with the code 3, "stale answer". */
 const staleOption = Uint8Array.of(0, 15, 0, 2, 0, 3);
 /** Maximum offset of a pointer, which has 14 bits (RFC 1035 section 4.1.4). */
 const pointerMax = 0x3fff;
 
+/** Values for the `mayPoint` parameter of `#writeName`. */
+const compressible = true;
+const uncompressible = false;
+
+/** Writes one message into `scratch`. */
 class MessageWriter {
+	// The offset at which the next byte is written.
 	at = 0;
 	/**
 	 * Offsets of the names written so far, and of their suffixes. The keys are case-sensitive, so that each owner keeps
@@ -284,10 +303,11 @@ class MessageWriter {
 
 	/** Writes a record. Returns false if it does not fit. */
 	record(record: DnsRecord): boolean {
-		if (this.at + recordBytesMax + textBytes(record) > scratch.length && !this.#fits(record)) return false;
+		const mayOverflowBuffer = this.at + recordBytesMax + textBytes(record) > scratch.length;
+		if (mayOverflowBuffer && !this.#fits(record)) return false;
 
 		const { data } = record;
-		this.#writeName(record.owner, true);
+		this.#writeName(record.owner, compressible);
 		scratch.writeUInt16BE(recordType[data.kind], this.at);
 		scratch.writeUInt16BE(1, this.at + 2);
 		scratch.writeUInt32BE(record.ttlSeconds, this.at + 4);
@@ -303,7 +323,7 @@ class MessageWriter {
 			case "CNAME":
 			case "NS":
 			case "PTR":
-				this.#writeName(data.target, true);
+				this.#writeName(data.target, compressible);
 				break;
 			case "SRV":
 				scratch.writeUInt16BE(data.priority, this.at);
@@ -311,7 +331,7 @@ class MessageWriter {
 				scratch.writeUInt16BE(data.port, this.at + 4);
 				this.at += 6;
 				// The target is not compressed (RFC 2782), but later names may point to it.
-				this.#writeName(data.target, false);
+				this.#writeName(data.target, uncompressible);
 				break;
 			case "TXT":
 				for (const text of data.texts) {
@@ -321,8 +341,8 @@ class MessageWriter {
 				}
 				break;
 			case "SOA":
-				this.#writeName(data.primary, true);
-				this.#writeName(data.mailbox, true);
+				this.#writeName(data.primary, compressible);
+				this.#writeName(data.mailbox, compressible);
 				for (const value of [
 					data.serial,
 					data.refreshSeconds,
@@ -374,6 +394,10 @@ class MessageWriter {
 		return this.at + recordBytes(record) <= messageBytesMax;
 	}
 
+	/**
+	 * Writes a name. If compression is on and `mayPoint` is true, a suffix that was written before is replaced by a
+	 * pointer.
+	 */
 	#writeName(name: string, mayPoint: boolean): void {
 		if (name === this.#question.name) {
 			if (this.#compress && mayPoint) this.#writePointer(headerBytes);
@@ -401,7 +425,9 @@ class MessageWriter {
 		scratch[this.at++] = 0;
 	}
 
-	/** Copies the bytes of the question's name, because its text may not be exact. */
+	/**
+	 * Writes the question's name from its original bytes, because decoding it as UTF-8 may have replaced some of them.
+	 */
 	#writeQuestionName(): void {
 		const name = this.#question.wire.subarray(0, -4);
 		scratch.set(name, this.at);
@@ -415,7 +441,7 @@ class MessageWriter {
 
 	/**
 	 * Remembers the offsets of the question's name and its suffixes. This is deferred until a different name is written,
-	 * because most answers contain none.
+	 * because most answers contain no other name.
 	 */
 	#indexQuestion(): void {
 		this.#isQuestionIndexed = true;
@@ -432,6 +458,7 @@ class MessageWriter {
 export function uncompressedBytes({ query, answers, authority, additional, edns }: ResponseMessage): number {
 	let bytes = headerBytes + query.question.wire.length;
 	for (const section of [answers, authority, additional]) for (const record of section) bytes += recordBytes(record);
+	// An OPT record has 11 bytes, and the header of its client subnet option has 4 more.
 	return edns === undefined ? bytes : bytes + 15 + staleOption.length + (edns.clientSubnet?.length ?? 0);
 }
 

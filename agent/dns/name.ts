@@ -5,10 +5,13 @@ import { recordType } from "./records.ts";
 export type NameQuery =
 	| { readonly kind: "service"; readonly service: string; readonly tag: string; readonly datacenter: string }
 	| { readonly kind: "node"; readonly node: string; readonly datacenter: string }
+	/** A prepared query. */
 	| { readonly kind: "query"; readonly query: string; readonly datacenter: string }
+	/** An IP address that is encoded in the name, as in `<hex>.addr.<domain>`. */
 	| { readonly kind: "address"; readonly address: IpAddress }
 	/** The name exists, but has no records. */
 	| { readonly kind: "empty" }
+	/** The name does not exist (NXDOMAIN). */
 	| { readonly kind: "nothing"; readonly reason: string };
 
 /** A name in one of the served domains. */
@@ -17,7 +20,7 @@ export interface ZoneName {
 	readonly labels: readonly string[];
 	/** The domain, spelled as in the question. Answers repeat this spelling. */
 	readonly domain: string;
-	/** The served domain, as given in `domains` (lower case). */
+	/** The served domain in lower case, as it is configured. */
 	readonly zone: string;
 }
 
@@ -50,7 +53,10 @@ const kindLabels: ReadonlySet<string> = new Set([
 	"addr",
 ] as const);
 
-/** A name split at its kind label (such as `service` or `node`). The labels to the right are the datacenter. */
+/**
+ * A name split at its kind label, such as `service` or `node`. In `v2.web.service.dc1`, `left` is `["v2", "web"]` and
+ * `right`, which holds the datacenter, is `["dc1"]`.
+ */
 interface SplitName {
 	readonly kind: string;
 	readonly left: readonly string[];
@@ -142,9 +148,9 @@ export function parseService(left: readonly string[]): ServiceName {
 }
 
 /**
- * Parses an address written in hexadecimal. Like Consul, it first halves the number of digits, rounding down. So 9
- * digits count as a malformed IPv4 address (the name does not exist), while 6 digits match neither address family (the
- * name exists but has no records).
+ * Parses an address written in hexadecimal. Like Consul, it derives the address family from half the number of digits,
+ * rounded down. So 9 digits count as a malformed IPv4 address (the name does not exist), while 6 digits match neither
+ * family (the name exists but has no records).
  */
 function parseAddress(left: readonly string[]): NameQuery {
 	const [digits = ""] = left;

@@ -21,8 +21,9 @@ export interface PreparedRecord {
 	readonly srv?: PreparedTarget;
 }
 
+/** The target of an SRV record, with the additional records that go with it. */
 export interface PreparedTarget {
-	/** The target's number. Equal names have the same number. */
+	/** A number that identifies the target's name among the prepared records. Equal names have the same number. */
 	readonly target: number;
 	/** Whether the target is the node's name rather than an encoded address. */
 	readonly isNode: boolean;
@@ -32,17 +33,21 @@ export interface PreparedTarget {
 	readonly address: Buffer;
 	/** The node's metadata as TXT records, without their owner, which is the node's name. */
 	readonly texts: readonly Buffer[];
+	/** A number that identifies the node, in the same way as `target`. */
 	readonly node: number;
+	/** The node's name as a label, with its length byte. */
 	readonly nodeLabel: Buffer;
 	/** Uncompressed length of the target's name. `nodeNameBytes` is the same for the node's name. */
 	readonly targetBytes: number;
 	readonly nodeNameBytes: number;
 }
 
+/** The encoded records for one question, from which the fast path picks a random selection for each answer. */
 export interface PreparedAnswers {
 	readonly records: readonly PreparedRecord[];
 	/** Maps each instance's index to its record's index, or to -1 if the instance has no record of the requested type. */
 	readonly recordOf: Int32Array;
+	/** Draws instance indexes in random order. */
 	readonly drawer: NumberDrawer;
 	/**
 	 * For each record, the number of the last answer that contained it. This keeps a record from appearing twice in one
@@ -124,8 +129,8 @@ function prepareSrv(instances: readonly InstanceRecord[], context: AnswerContext
 		const isNode = name === nodeName;
 		const nodeEntry = nodes.get(node.node) ?? { number: nodes.size, isTarget: isNode };
 		const texts = context.options.additionalNodeMetaTxt ? textRecords(node, context.ttlSeconds) : [];
-		// Leave this case to the general path, because the order of the node's records decides which of them survive
-		// truncation.
+		// The node is the SRV target of some instances but not of others, and it has TXT records. Leave this case to the
+		// general path, because the order of the node's records then decides which of them survive truncation.
 		if (nodeEntry.isTarget !== isNode && texts.length > 0) return undefined;
 		nodes.set(node.node, nodeEntry);
 
@@ -162,6 +167,7 @@ function toPreparedAnswers(records: readonly PreparedRecord[], recordOf: Int32Ar
 
 const questionPointerBytes = Buffer.from([pointerToQuestion >> 8, pointerToQuestion & 0xff]);
 
+/** Encodes the fields between a record's owner and its data: type, class (1 is IN), TTL and data length. */
 function fixedFields(type: number, ttlSeconds: number, contentBytes: number): Buffer {
 	const fixed = Buffer.alloc(10);
 	fixed.writeUInt16BE(type, 0);

@@ -14,6 +14,8 @@ export interface PreparedQueryResult {
 
 /** Runs prepared queries for `<name or id>.query.<domain>`. */
 export interface PreparedQueries {
-	/** Runs the query. Returns undefined if it does not exist. Fails like `Endpoints`. */
+	/**
+	 * Runs the query. Returns undefined if it does not exist. Fails with the same errors as other reads from `Endpoints`.
+	 */
 	execute(nameOrId: string, options: ReadOptions): Promise<PreparedQueryResult | undefined>;
 }

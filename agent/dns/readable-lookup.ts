@@ -6,9 +6,13 @@ import { type DnsRecord, type RecordData, recordType } from "./records.ts";
 import type { ResponderDependencies } from "./responder-dependencies.ts";
 import { udpAnswersMax } from "./truncate.ts";
 
-/** Answers a question about a name in the domain, in human-readable form. The name may omit the domain. */
+/**
+ * Answers a DNS question about a name in the served domain, with the records as text instead of in wire format. The
+ * name may omit the domain.
+ */
 export type ReadableLookup = (name: string, type: DnsQuestionType, token: string) => Promise<DnsAnswer>;
 
+/** Maps each kind of lookup result to its DNS response code. */
 const codes = {
 	found: "NOERROR",
 	empty: "NOERROR",

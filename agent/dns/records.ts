@@ -77,7 +77,8 @@ export function isEncodableName(name: string): boolean {
 		const end = dot < 0 ? name.length : dot;
 		const length = end - start;
 		if (length === 0 || length > labelBytesMax) return false;
-		// UTF-8 needs at most 3 bytes for each UTF-16 unit, so shorter labels need no check.
+		// UTF-8 needs at most 3 bytes for each UTF-16 unit, so the bytes only have to be counted for labels of more than 21
+		// characters.
 		if (length * 3 > labelBytesMax && Buffer.byteLength(name.slice(start, end)) > labelBytesMax) return false;
 		start = end + 1;
 	}
@@ -87,7 +88,10 @@ export function isEncodableName(name: string): boolean {
 
 /** Whitespace, control characters, and punctuation that cannot appear in a host name. */
 const notInHostName = /[\s\p{Cc}"'\\/:;,()<>@[\]{}|`]/u;
-/** Matches digits and dots, which were probably meant as an IP address. */
+/**
+ * Matches text that has only digits and dots. It is probably a mistyped IP address, so it is not accepted as a host
+ * name.
+ */
 const onlyNumbers = /^[\d.]+\.[\d.]*$/;
 
 /** Returns whether the text is a host name that an instance can use instead of an IP address. */

@@ -1,6 +1,9 @@
 import { type RouteInstanceReport, type RouteReport, type RouteTraffic, routeCauses } from "../../../lib/api/index.ts";
 import { boolean, integer, listOf, number, objectOf, text } from "../../../lib/json/index.ts";
 
+// Decodes the routes in a load balancer's announcement, the status report that it sends to its agent.
+
+/** Unknown fields are ignored, because a newer balancer may send more. */
 const lenient = { ignoreUnknown: true };
 
 const traffic = objectOf(
@@ -53,8 +56,8 @@ export const routeBody = objectOf(
 );
 
 /**
- * Converts a route from an announcement into a report, with defaults for missing fields. An unknown state counts as
- * unhealthy. `truncate` shortens strings that are too long.
+ * Converts a route from an announcement into a report, with defaults for missing fields. An unknown state becomes
+ * "down" for a route and "invalid" for an instance. `truncate` shortens strings that are too long.
  */
 export function toRouteReport(
 	given: ReturnType<typeof routeBody>,
@@ -102,6 +105,10 @@ function normalizeTime(given: string | undefined): string | undefined {
 	return Number.isNaN(timeMs) ? undefined : new Date(timeMs).toISOString();
 }
 
+/**
+ * Returns the `Way` field, which says by which network path the balancer reaches the instance. An unknown value is
+ * omitted.
+ */
 function toWayField(given: string | undefined): Pick<RouteInstanceReport, "Way"> {
 	const Way = (["local", "linked", "published", "down"] as const).find((each) => each === given);
 	return Way === undefined ? {} : { Way };

@@ -13,6 +13,10 @@ import { boolean, listOf, number, objectOf, text } from "../../../lib/json/index
 import { noCounts } from "../../../lib/traffic/index.ts";
 import { truncateText } from "./report.ts";
 
+// Decodes the traffic statistics that a load balancer reports, and validates queries for them. `InstanceTraffic` and
+// the other result types document the fields.
+
+/** Unknown fields are ignored, because a newer balancer may send more. */
 const lenient = { ignoreUnknown: true };
 const numbers = listOf(number);
 const roles = ["serves", "waits", "held"] as const;
@@ -131,7 +135,7 @@ export function parseTrafficQuestion(
 
 	const subjects = Routes.length + Services.length;
 	if (subjects === 0 || subjects > trafficSubjectsMax)
-		throw new DiscoError("JSON_FIELD_INVALID", `Specify 1 to ${trafficSubjectsMax} values for route and service`);
+		throw new DiscoError("JSON_FIELD_INVALID", `Specify 1 to ${trafficSubjectsMax} routes and services in total`);
 
 	if (Probe !== undefined && (Probe === "" || Probe.length > probeTokenLengthMax))
 		throw new DiscoError("JSON_FIELD_INVALID", `Invalid value for probe; use 1 to ${probeTokenLengthMax} characters`);

@@ -4,12 +4,13 @@ import { boolean, integer, listOf, objectOf, text } from "../../../lib/json/inde
 import { routeTrafficBody, toRouteTrafficDetail } from "./balancer-traffic.ts";
 import { truncateText } from "./report.ts";
 
-/**
- * The maximum JSON size of a turn. A turn is one poll by a balancer, which may carry its reply to the previous
- * question.
- */
+// A load balancer long-polls its agent for questions about its request log and its traffic. Each poll is called a
+// "turn", and may carry the balancer's reply (`Log`) to the previous question.
+
+/** The maximum size of a turn's JSON body. */
 export const turnBytesMax = 1024 * 1024;
 
+/** Unknown fields are ignored, because a newer balancer may send more. */
 const lenient = { ignoreUnknown: true };
 const request = objectOf(
 	{

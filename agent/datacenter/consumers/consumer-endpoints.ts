@@ -35,16 +35,17 @@ const localClockToleranceMs = 5_000;
 
 interface StoredReport {
 	readonly report: ConsumerReport;
-	/**
-	 * `size` is the length that counts towards the limit. `fullSize` is the length of the last report that included
-	 * clients.
-	 */
+	/** The length that counts towards `reportsSizeMax`, including the clients that were kept from an earlier report. */
 	readonly size: number;
+	/** The length of the last report that included clients. */
 	readonly fullSize: number;
+	/** How long after `atMs` the report's tools remain listed. */
 	readonly toolsValidMs: number;
+	/** The short message that the agent sends in place of this report if nothing has changed. */
 	readonly renewal: string;
 	/** The difference between this server's clock and the agent's. */
 	readonly clockOffsetMs: number;
+	/** The monotonic time at which the report was received or last renewed. */
 	readonly atMs: number;
 }
 
@@ -57,14 +58,16 @@ interface ConsumerDependencies {
 }
 
 /**
- * Collects the agents' reports about their clients and tools, keeps them in memory on the leader, and serves queries
- * about them.
+ * Collects the agents' reports about their consumers, keeps them in memory on the leader, and serves queries about
+ * them. Consumers are the programs that use an agent: clients that watch or look up services and keys, and disco's own
+ * tools, such as the registrator and the balancer.
  */
 export function consumerEndpoints(server: Server, deps: ConsumerDependencies): ConsumerEndpoints {
 	const { clock, commits, datacenter, ownNode } = deps;
 	const reports = new Map<string, StoredReport>();
 	const relay = new RequestRelay(clock);
 
+	// Deletes expired reports and returns the others, without their tools if those have expired.
 	function currentReports(): readonly ConsumerReport[] {
 		const nowMs = clock.monotonicMs();
 		for (const [node, { atMs }] of reports) if (nowMs - atMs > reportKeptMs) reports.delete(node);
@@ -79,7 +82,9 @@ export function consumerEndpoints(server: Server, deps: ConsumerDependencies): C
 		);
 	}
 
+	// Fails if storing this report in place of the node's previous one would exceed `reportsSizeMax`.
 	function requireRoom(node: string, encoded: string): void {
+		// Called only to delete the expired reports, so that they do not count.
 		currentReports();
 		let size = encoded.length;
 		for (const [other, reported] of reports) if (other !== node) size += reported.size;
@@ -111,10 +116,12 @@ export function consumerEndpoints(server: Server, deps: ConsumerDependencies): C
 			requireRoom(node, encoded);
 
 			const previous = reports.get(node);
+			// A report without `Clients` updates only the tools. The previous clients are kept, so their size still counts.
 			const keptSize = report.Clients === undefined ? (previous?.fullSize ?? 0) : 0;
 			const differenceMs = clockDifference(previous?.clockOffsetMs, report.SentMs, clock.nowMs());
-			// This server's own agent shares its clock, unless most servers agree that the clock is wrong and this server
-			// corrects for it.
+			// This server's own agent uses the same clock, so a small difference is only transit time and is ignored. A large
+			// one is real: it arises when this server corrects its time because most servers disagree with the machine's
+			// clock.
 			const clockOffsetMs = node === ownNode() && Math.abs(differenceMs) <= localClockToleranceMs ? 0 : differenceMs;
 			const toServerTime = (tool: Tool) =>
 				tool.Changes === undefined ? tool : { ...tool, Changes: shiftChanges(tool.Changes, clockOffsetMs) };
@@ -147,7 +154,7 @@ export function consumerEndpoints(server: Server, deps: ConsumerDependencies): C
 					...(sinceMs === undefined ? {} : { sinceMs }),
 				};
 
-				// The limit applies only to changes that pass this test.
+				// The timeline applies the limit after this filter, so changes that fail it do not count.
 				const isWanted = ({ serviceName = "", timeMs }: ChangeRecord) => serviceName !== "" && timeMs < untilMs;
 				const { changes } = server.store.timeline(question, undefined, isWanted).value;
 
@@ -238,7 +245,10 @@ function isLoopback(address: string): boolean {
 	return address === "::1" || address.startsWith("127.");
 }
 
-/** Returns whether a program that reads `use` depends on `subject`. */
+/**
+ * Returns whether a program that reads `use` depends on `subject`. Services and nodes match by name, and an empty name
+ * in `use` matches all of them. Keys and prefixes match if they overlap.
+ */
 export function dependsOn(use: Use, subject: Use): boolean {
 	const isKey = (kind: Use["Kind"]) => kind === "key" || kind === "prefix";
 	if (!isKey(subject.Kind)) {
@@ -253,6 +263,7 @@ export function dependsOn(use: Use, subject: Use): boolean {
 	return subject.Name.startsWith(use.Name) || (subject.Kind === "prefix" && use.Name.startsWith(subject.Name));
 }
 
+/** The services and nodes that IP addresses belong to. They identify a client by its address. */
 interface Owners {
 	/** Maps an address to the only service that has instances there. Addresses shared by several services are omitted. */
 	readonly services: ReadonlyMap<string, string>;
@@ -279,10 +290,11 @@ function findOwners(all: readonly (readonly InstanceRecord[])[]): Owners {
 
 	for (const { node, service } of all.flat()) {
 		nodes.set(node.address, node.node);
-		// Skip this service, because every server has it in addition to whatever else runs there.
+		// Skip the `consul` service. Every server has it, so it would make the server's address look shared.
 		if (service.service === "consul") continue;
 		const address = service.address || node.address;
-		if ((services.get(address) ?? service.service) !== service.service) shared.add(address);
+		const previousOwner = services.get(address);
+		if (previousOwner !== undefined && previousOwner !== service.service) shared.add(address);
 		services.set(address, service.service);
 	}
 

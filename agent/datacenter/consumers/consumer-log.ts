@@ -15,8 +15,9 @@ const watcherKeptMs = 60_000;
 /** A DNS client stays listed for this long after its last lookup. */
 const lookupKeptMs = 60 * 60 * 1000;
 
-/** A request that waits for changes. */
+/** A client's blocking query or event stream. */
 export interface WatchingClient {
+	/** The service, node, key or prefix that the request reads. */
 	readonly use: Use;
 	/** The path of the request. */
 	readonly request: string;
@@ -33,14 +34,18 @@ interface Watcher {
 	waiting: number;
 }
 
-/** A period during which each (DNS client, name) pair is recorded at most once. */
+/**
+ * A period of 10 s during which each (DNS client, name) pair is recorded at most once. It also limits the total number
+ * of recorded lookups, so that a flood of queries costs little.
+ */
 export interface LookupPeriod {
 	/** Number of pairs that may still be recorded. */
 	left: number;
 }
 
 /**
- * The programs that use this agent: clients that wait for changes, DNS clients, and tools that announced themselves.
+ * Tracks the programs that use this agent: clients that wait for changes, DNS clients, and disco's own tools (such as
+ * the registrator), which announce their state periodically.
  */
 export class ConsumerLog {
 	readonly #clock: Clock;
@@ -125,6 +130,7 @@ export class ConsumerLog {
 		return isStored;
 	}
 
+	/** Extends the validity of a tool's announcement. See `ToolList.renew`. */
 	renew(stamp: string, owner: string): boolean {
 		return this.#tools.renew(stamp, owner);
 	}
@@ -148,6 +154,7 @@ export class ConsumerLog {
 		}
 
 		for (const [key, { LastSeenMs: lastSeenMs }] of this.#lookups) {
+			// The lookups are ordered from least to most recently seen, so all the remaining ones are recent enough.
 			if (nowMs - lastSeenMs <= lookupKeptMs) break;
 			this.#lookups.delete(key);
 		}

@@ -43,16 +43,19 @@ export interface ConsumerReport {
 interface ReceivedReport extends Omit<ConsumerReport, "Clients"> {
 	/** Undefined if the report contains only tools, in which case the previously reported clients are kept. */
 	readonly Clients: ConsumerReport["Clients"] | undefined;
-	/** The tools expire after this time. Agents up to 0.3.0 omit it. */
+	/** How long the leader keeps listing the report's tools. Agents up to 0.3.0 omit it. */
 	readonly ToolsValidMs: number | undefined;
 }
 
 const kinds: readonly Use["Kind"][] = ["service", "node", "key", "prefix"];
 
-/** Parses the subject of another agent's query. Fails with `CONSUMERS_INVALID`. */
+/**
+ * Parses the service, node, key or prefix whose consumers another agent is querying. Fails with `CONSUMERS_INVALID`.
+ */
 export function parseSubject(kind: string, name: string): Use {
 	const known = kinds.find((each) => each === kind);
-	if (known === undefined) throw new DiscoError("CONSUMERS_INVALID", `${kind} is not service, node, key or prefix`);
+	if (known === undefined)
+		throw new DiscoError("CONSUMERS_INVALID", `invalid kind "${kind}"; expected service, node, key or prefix`);
 	return { Kind: known, Name: name };
 }
 
@@ -137,7 +140,10 @@ const clientBody = objectOf(
 
 const toolBody = objectOf({ ...announcementFields, Node: text, Address: text }, { ignoreUnknown: true });
 
-/** `decodeReport` decodes the elements itself, so that it can pause between them. */
+/**
+ * A list whose elements are left undecoded. `decodeReport` decodes them one by one, so that it can yield to the event
+ * loop in between.
+ */
 const elements = listOf(anything);
 
 const reportBody = objectOf(
@@ -153,12 +159,13 @@ const reportBody = objectOf(
 
 /** The maximum number of JSON values in a report. An agent's full list of clients uses about a quarter of this. */
 const reportLimits = { ...bodyLimits, valuesMax: 1_048_576 };
-/** Number of clients that are decoded between two pauses. */
+/** The number of clients that are decoded before yielding to the event loop. */
 const clientsPerStep = 512;
 
 /**
- * Returns the message with which an agent confirms that the report it sent at `sentMs` is still current. The message
- * cannot be decoded as a report, so a leader that lacks that report, or runs an older release, rejects it.
+ * Returns the message with which an agent confirms that the report it sent at `sentMs` is still current. The message is
+ * deliberately not a valid report. A leader that does not have that report, or runs an older release, therefore rejects
+ * it instead of storing it.
  */
 export function encodeRenewal(sentMs: number | undefined): string {
 	return `{"Tools":"unchanged since ${sentMs}"}`;
@@ -191,7 +198,7 @@ export function* decodeReport(encoded: string): Steps<ReceivedReport> {
 	};
 }
 
-/** If a report is no longer than this, its tools are decoded without pausing. */
+/** If a report is no longer than this, its tools are decoded without yielding to the event loop. */
 const smallLengthMax = 64 * 1024;
 
 function toSeenClient(client: ReturnType<typeof clientBody>): ConsumerReport["Clients"][number] {
@@ -255,6 +262,7 @@ export function toAnnouncement(given: ReturnType<typeof announcementBody>): Rece
 
 const stepNames: readonly TraceStepName[] = ["event", "register", "raft", "watch", "render", "command", "runtime"];
 
+/** Converts a change that a tool has traced. Steps with an unknown name or impossible times are dropped. */
 function toToolChange(given: ReturnType<typeof change>): ToolChange {
 	return {
 		Service: truncateText(given.Service),
@@ -270,9 +278,12 @@ function toToolChange(given: ReturnType<typeof change>): ToolChange {
 	};
 }
 
-/** Clocks drift apart by less than this from one message to the next. */
+/** The most that two clocks drift apart from one message to the next. The estimate may grow by this much each time. */
 const driftMs = 1;
-/** No message takes this long, so a larger difference means that one of the clocks was set. */
+/**
+ * No message is in transit for this long, so a larger jump in the measured difference means that one of the clocks was
+ * set.
+ */
 const messageMsMax = 1_000;
 
 /**
@@ -282,9 +293,10 @@ const messageMsMax = 1_000;
 export function clockDifference(previousMs: number | undefined, sentMs: number | undefined, nowMs: number): number {
 	if (sentMs === undefined) return 0;
 	const measuredMs = nowMs - sentMs;
-	return previousMs === undefined || measuredMs - previousMs > messageMsMax
-		? measuredMs
-		: Math.min(measuredMs, previousMs + driftMs);
+	if (previousMs === undefined) return measuredMs;
+
+	const wasClockSet = measuredMs - previousMs > messageMsMax;
+	return wasClockSet ? measuredMs : Math.min(measuredMs, previousMs + driftMs);
 }
 
 /** Shifts the times of changes by the difference between two clocks. */

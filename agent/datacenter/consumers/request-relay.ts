@@ -12,9 +12,12 @@ import { type Clock, pause } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import type { ReadOptions } from "../../endpoints/index.ts";
 
-/** A balancer waits this long for a question and then polls again, so that a new leader learns about it quickly. */
+/**
+ * A balancer's poll waits at most this long for a question. The balancer then polls again, so that a new leader soon
+ * knows that it exists.
+ */
 export const turnWaitMs = 5_000;
-/** A reader waits this long for the balancers to reply. */
+/** A reader's request waits this long for the balancers to reply. */
 const replyWaitMs = 3_000;
 const balancersMax = 100;
 const questionsMax = 16;
@@ -23,7 +26,9 @@ const requestsMax = 5_000;
 
 interface KnownBalancer {
 	readonly node: string;
+	/** The monotonic time of the balancer's latest poll. */
 	readonly seenMs: number;
+	/** Aborted to end the balancer's current poll, because a question has arrived. */
 	readonly waiting: AbortController;
 }
 
@@ -31,12 +36,15 @@ interface OpenQuestion {
 	/** The question for each balancer that has not replied yet. */
 	readonly pending: Map<string, BalancerQuestion>;
 	readonly replies: { readonly id: string; readonly node: string; readonly log: BalancerLog }[];
+	/** Aborted to end the reader's wait, because all balancers have replied. */
 	readonly waiting: AbortController;
 }
 
 /**
- * Relays readers' questions to the balancers and merges their replies. The relay stores no logged requests: they stay
- * on the balancers until someone reads them.
+ * Relays readers' questions about request logs and traffic to the load balancers, and merges their replies. The leader
+ * does not connect to the balancers. Instead, each balancer long-polls it: one poll (a "turn") delivers the reply to
+ * the previous question and waits for the next one. The relay stores no logged requests; they stay on the balancers
+ * until someone reads them.
  */
 export class RequestRelay {
 	readonly #clock: Clock;
@@ -49,8 +57,8 @@ export class RequestRelay {
 	}
 
 	/**
-	 * Accepts a balancer's reply and returns its next question, or null if none arrives in time. Fails with
-	 * `REQUEST_LOG_BUSY`.
+	 * Handles one poll: accepts the balancer's reply and returns its next question, or null if none arrives in time.
+	 * Fails with `REQUEST_LOG_BUSY`.
 	 */
 	async turn(
 		node: string,
@@ -84,10 +92,11 @@ export class RequestRelay {
 	}
 
 	/**
-	 * Reads the request logs of all balancers. `expected` lists the nodes that are known to run one. Fails with
-	 * `REQUEST_LOG_BUSY`.
+	 * Reads the request logs of all balancers. `expected` lists the nodes that are known to run a balancer; those that do
+	 * not reply are reported as `Silent`. Fails with `REQUEST_LOG_BUSY`.
 	 */
 	async read(question: RequestLogQuestion, expected: readonly string[]): Promise<RequestLog> {
+		// The cursor has the form `ID-N.ID-N`, where N is the sequence number of the last request read from that balancer.
 		const cursor = new Map(
 			[...question.After.matchAll(/(\w{1,32})-(\d{1,15})/g)].map(([, id, last]) => [id, Number(last)]),
 		);
@@ -96,6 +105,7 @@ export class RequestRelay {
 		const { asked, replies } = await this.#askAll((id) => ({ ...question, Limit, After: cursor.get(id) ?? -1 }));
 
 		for (const { id, log } of replies) {
+			// Delete first to move the entry to the end, because only the last `balancersMax` entries are kept.
 			cursor.delete(id);
 			cursor.set(id, log.Last);
 		}
@@ -120,15 +130,15 @@ export class RequestRelay {
 		};
 	}
 
-	/** Asks all balancers for their traffic. Fails with `REQUEST_LOG_BUSY`. */
+	/** Fetches the traffic statistics from all balancers. Fails with `REQUEST_LOG_BUSY`. */
 	async traffic(Traffic: TrafficQuestion, expected: readonly string[]): Promise<TrafficReport> {
 		this.#forgetSilent();
 		const noRequests = { Address: "", Route: "", After: -1, Follow: false, Limit: 0 };
 		const { asked, replies } = await this.#askAll(() => ({ ...noRequests, Traffic }));
 
 		const withTraffic = replies.filter(({ log }) => log.Traffic !== undefined);
-		// Check each balancer rather than each node, because a node can run two balancers and either may have open
-		// requests.
+		// A node is reported as silent if any of its balancers did not reply, even if another one did. A node can run two
+		// balancers, and the one that did not reply may have open requests.
 		const failed = [...asked].flatMap(([id, { node }]) => (withTraffic.some((result) => result.id === id) ? [] : node));
 		const missing = expected.filter((name) => !withTraffic.some(({ node }) => node === name));
 		return {
@@ -137,6 +147,7 @@ export class RequestRelay {
 		};
 	}
 
+	/** Sends a question to every known balancer, and waits until all have replied or `replyWaitMs` has passed. */
 	async #askAll(questionFor: (id: string) => Omit<BalancerQuestion, "ID">) {
 		if (this.#open.size >= questionsMax) throw busyError(`${questionsMax} readers at a time`);
 		const asked = new Map(this.#balancers);

@@ -2,7 +2,9 @@ import type { ReceivedAnnouncement, Tool } from "../../../lib/api/index.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import { clockDifference, shiftChanges, truncateText } from "./report.ts";
 
-/** Bounds on how long an announcement is valid. Tools up to 0.3.0 do not specify a time, and get the maximum. */
+/**
+ * Bounds on how long an announcement is valid. Tools up to version 0.3.0 do not specify a time, and get the maximum.
+ */
 const validMsMin = 1_000;
 const validMsMax = 30_000;
 /** A balancer or registrator that stops reporting is listed as silent for this long, unless another one replaces it. */
@@ -12,24 +14,33 @@ const silentKeptMs = 5 * 60_000;
  * run.
  */
 const runningMsMin = 5_000;
-/** The maximum number of tools. Any more are rejected, unless another token uses more than its share. */
+/**
+ * The maximum number of tools. Beyond it, a new tool is rejected unless `#makeRoom` can evict one that belongs to
+ * another token.
+ */
 const toolsMax = 64;
 
 interface Entry {
 	readonly tool: Tool;
-	/** The accessor ID of its token, or empty. */
+	/** The accessor ID of the tool's token, or an empty string if it has no token. */
 	readonly owner: string;
 	/** The difference between this agent's clock and the tool's. */
 	readonly clockOffsetMs: number;
 	readonly role: "balancer" | "registrator" | undefined;
+	/** Whether the tool has stopped reporting, and is listed only as a warning. */
 	readonly isSilent: boolean;
-	/** The monotonic times of its first and last announcements, and the time at which the entry expires. */
+	/** The monotonic time of the tool's first announcement. */
 	readonly firstMs: number;
+	/** The monotonic time of its latest announcement or renewal. */
 	readonly lastMs: number;
+	/** The monotonic time at which the entry expires. */
 	readonly untilMs: number;
 }
 
-/** The tools that have announced themselves to this agent. */
+/**
+ * Tracks disco's tools (such as the registrator and the balancer) that periodically announce their state to this agent.
+ * An announcement expires unless the tool repeats or renews it.
+ */
 export class ToolList {
 	readonly #clock: Clock;
 	readonly #node: string;
@@ -45,7 +56,8 @@ export class ToolList {
 	/** Stores the state of a tool. Returns false if there are too many tools. */
 	recordAnnouncement(given: ReceivedAnnouncement, address: string, owner: string): boolean {
 		const { Clock: clockMs, Changes: changes, ValidMs: validMs = validMsMax, ...announcement } = given;
-		// A caller without a token cannot replace the entry of a tool that has one.
+		// The key includes whether there is a token, so that a caller without one cannot replace the entry of a tool that
+		// has one.
 		const key = `${owner === ""}\n${announcement.Name}\n${announcement.Host}\n${announcement.ID}`;
 		const existing = this.#entries.get(key);
 
@@ -80,8 +92,9 @@ export class ToolList {
 			([, entry]) => entry.owner === owner && `${entry.tool.ID}-${Date.parse(entry.tool.StartedAt)}` === stamp,
 		);
 		const [key, entry] = found[0] ?? [];
-		if (key === undefined || entry === undefined || found.length > 1 || entry.isSilent || nowMs > entry.untilMs)
-			return false;
+		const isAmbiguous = found.length > 1;
+		if (key === undefined || entry === undefined || isAmbiguous) return false;
+		if (entry.isSilent || nowMs > entry.untilMs) return false;
 
 		this.#entries.set(key, { ...entry, lastMs: nowMs, untilMs: nowMs + entry.untilMs - entry.lastMs });
 		return true;
@@ -111,8 +124,9 @@ export class ToolList {
 	}
 
 	/**
-	 * Returns whether a newer tool has taken over. Any later tool with the same role counts, because a recreated
-	 * container may have a different host name.
+	 * Returns whether a newer tool has taken over from this one. Any later tool with the same role counts, because a
+	 * recreated container may have a different host name. However, a tool without a token cannot replace one that has a
+	 * token.
 	 */
 	#isReplaced({ role, owner, firstMs }: Entry): boolean {
 		return [...this.#entries.values()].some(
@@ -121,17 +135,17 @@ export class ToolList {
 	}
 
 	/**
-	 * Evicts a tool of the owner that has the most, provided that this leaves it with more than `owner` has now. This way
-	 * no token can crowd out the others.
+	 * Evicts a tool of the token that has the most tools, but only if that token has at least two more than `owner`. This
+	 * way no token can crowd out the others. Returns whether a tool was evicted.
 	 */
 	#makeRoom(owner: string): boolean {
 		const keysByOwner = new Map<string, string[]>();
 		for (const [key, entry] of this.#entries)
 			keysByOwner.set(entry.owner, [...(keysByOwner.get(entry.owner) ?? []), key]);
+
 		const [largestGroup = []] = [...keysByOwner.values()].sort((a, b) => b.length - a.length);
-		return (
-			largestGroup.length > (keysByOwner.get(owner)?.length ?? 0) + 1 && this.#entries.delete(largestGroup.at(-1) ?? "")
-		);
+		const ownerCount = keysByOwner.get(owner)?.length ?? 0;
+		return largestGroup.length > ownerCount + 1 && this.#entries.delete(largestGroup.at(-1) ?? "");
 	}
 }
 
@@ -146,7 +160,7 @@ function toSilentTool(
 	role: NonNullable<Entry["role"]>,
 ): Tool {
 	const text = `the ${role} has stopped reporting`;
-	const advice = `start it again; its log says why it exited. If you stopped it on purpose, this warning clears after ${silentKeptMs / 60_000} minutes`;
+	const advice = `check its log to see why it exited, and start it again. If you stopped it on purpose, this warning clears after ${silentKeptMs / 60_000} minutes`;
 
 	const state = {
 		Ready: false,

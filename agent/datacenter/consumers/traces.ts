@@ -18,9 +18,10 @@ interface TimedStep extends Omit<TraceStep, "StartMs" | "DurationMs"> {
 }
 
 /**
- * Builds the trace of a service change from everything that the tools reported. Tools that watch the service report
- * which indexes they received. The registrator does not know the index, so its steps are matched by the instance and
- * the time of the write.
+ * Builds the trace of a service change: the timed steps from the registration, through the Raft commit, to the tools
+ * that reacted to it. A tool that watches the service reports the range of indexes that each update covered, so its
+ * steps are matched by index. The registrator does not know the index, so its steps are matched by the instance and the
+ * time of the write.
  */
 export function buildTrace(
 	record: ChangeRecord,
@@ -33,6 +34,7 @@ export function buildTrace(
 ): Trace {
 	const { index, serviceName = "", serviceId = "", node = "", checkName = "", before, after, kind } = record;
 	const commit = commits.get(index);
+	// Only recent commits are remembered. For an older one, use the time in the record.
 	const committed = commit ?? { startMs: record.timeMs, endMs: record.timeMs };
 
 	const steps: TimedStep[] = findRegistrationSteps(record, reported, committed);
@@ -40,11 +42,13 @@ export function buildTrace(
 		steps.push({ Name: "raft", Program: "disco", Host: leader, Node: leader, Target: "", ...commit });
 
 	for (const { tool, change } of reported) {
-		// Compare names last, because there may be a hundred thousand changes.
+		// Skip updates that do not cover this index. Names are compared last, because that is slower and there may be a
+		// hundred thousand changes.
 		if (index <= change.Since || index > change.Index || !isSameName(change.Service, serviceName)) continue;
 		const toolSteps = toTimedSteps(tool, change);
 		const receivedMs = toolSteps[0]?.startMs ?? 0;
 		const startMs = Math.min(committed.endMs, receivedMs);
+		// The "watch" step is the time from the commit until the tool received the change.
 		steps.push(
 			{ ...programFields(tool), Name: "watch", Target: change.Target, startMs, endMs: receivedMs },
 			...toolSteps,
@@ -73,7 +77,10 @@ export function buildTrace(
 	};
 }
 
-/** Returns the steps of the tool that wrote the instance at the time of the change. */
+/**
+ * Returns the steps of the tool that registered the instance. If several of its writes overlap the commit in time, the
+ * one that started closest to it is chosen.
+ */
 function findRegistrationSteps(
 	{ serviceName = "", serviceId = "" }: ChangeRecord,
 	reported: readonly ReportedChange[],
