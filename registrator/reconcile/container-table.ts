@@ -11,40 +11,45 @@ import type {
 	RegistryEntry,
 } from "./types.ts";
 
-/** A service of a container, with its entry in the registry. */
+/** A container's request to have one of its services registered, together with the registry entry for that service. */
 interface Claim {
 	readonly service: WantedService;
 	readonly entry: RegistryEntry;
 }
 
-/** The claim that owns an entry, out of all claims to it. */
+/** The claim that determines an entry. If several containers claim the same entry, the one that started last wins. */
 export interface Winner extends Claim {
-	/** The container's epoch. */
+	/** The epoch of the winning container (see `ContainerRecord.epoch`). */
 	readonly epoch: number;
+	/** When the service's drain should end, or undefined if it is not draining. */
 	readonly drainingUntilMs: number | undefined;
 }
 
 interface ContainerRecord {
 	readonly name: string;
-	/** The generation in which the latest information about the container arrived. */
+	/** The generation (see `Generations`) in which the latest information about the container arrived. */
 	readonly generation: number;
 	readonly phase: ContainerPhase;
 	readonly startedAtMs: number;
 	/**
-	 * The epoch of the claims. It increases with each start, so that if two containers claim an entry, the one that
-	 * started last wins.
+	 * A sequence number that is assigned each time a container starts. If two containers claim the same entry, the higher
+	 * epoch wins. An entry that was registered under a lower epoch is registered again.
 	 */
 	readonly epoch: number;
 	/** The value that `epoch` takes once the inspection returns. Until then, the claims are those of the previous run. */
 	readonly nextEpoch: number;
 	readonly claims: readonly Claim[];
+	/**
+	 * The container's digest in the last listing (see `ListedContainer`). Undefined if it has not been listed since its
+	 * start event.
+	 */
 	readonly digest: string | undefined;
 	readonly stopSignal?: number | undefined;
 	/** When its stop signal was sent, by Docker's clock. */
 	readonly drainingSinceMs?: number | undefined;
 	/**
-	 * A die event that arrived during an inspection. It may belong to an earlier run than the one that the inspection
-	 * describes.
+	 * A die event that arrived during an inspection. It is applied when the inspection returns, unless the result shows
+	 * that the container has been restarted since.
 	 */
 	readonly ended?: { readonly timeMs: number; readonly keep: boolean };
 }
@@ -52,14 +57,18 @@ interface ContainerRecord {
 interface Options extends Pick<ReconcilerOptions, "entryOf" | "repair"> {
 	readonly generations: Generations;
 	/**
-	 * Called, only without `repair`, when a failed container keeps its services. Their entries are never changed again.
+	 * Called when a failed container keeps its services and `repair` is off. The table forgets the container, and its
+	 * entries must stay in the registry unchanged.
 	 */
 	readonly onAbandoned: (entries: readonly RegistryEntry[]) => void;
 }
 
 /**
- * Tracks the containers that Docker runs and the services that they claim. The methods that `Reconciler` also has are
- * documented there.
+ * Tracks the running containers and the services that they want registered (their claims). The methods that handle
+ * events and listings are documented on the `Reconciler` interface in types.ts.
+ *
+ * A container is in the phase `inspecting` while its details are being fetched from Docker, and `up` afterwards. It is
+ * `kept` if it has failed but keeps its services because of `-deregister on-success`.
  */
 export class ContainerTable {
 	readonly #options: Options;
@@ -78,9 +87,7 @@ export class ContainerTable {
 		return this.#isListed;
 	}
 
-	/**
-	 * Returns the claimed entries by key. An entry that several containers claim belongs to the one that started last.
-	 */
+	/** Returns the winning claim for each entry, by entry key. */
 	claims(): ReadonlyMap<string, Winner> {
 		if (this.#winners !== undefined) return this.#winners;
 
@@ -147,11 +154,13 @@ export class ContainerTable {
 		if (record === undefined || record.generation !== generation) return;
 
 		const { ended, ...rest } = record;
+		// The container is not running, or the die event that arrived during the inspection belongs to the inspected run.
 		if (response === undefined || (ended !== undefined && response.startedAtMs <= ended.timeMs)) {
 			this.#end(containerId, record, ended?.keep ?? false);
 			return;
 		}
 
+		// A drain continues only if the container has not been restarted since its stop signal.
 		const { drainingSinceMs } = record;
 		const isSameRun = drainingSinceMs !== undefined && response.startedAtMs <= drainingSinceMs;
 		this.#put(containerId, {
@@ -175,6 +184,9 @@ export class ContainerTable {
 	died(containerId: string, timeMs: number, keep: boolean): void {
 		const record = this.#containers.get(containerId);
 		if (record === undefined || timeMs < record.startedAtMs) return;
+
+		// During an inspection, only remember the latest exit. The result will show whether the container has restarted
+		// since.
 		if (record.phase !== "inspecting") this.#end(containerId, record, keep);
 		else if (timeMs > (record.ended?.timeMs ?? 0)) this.#put(containerId, { ...record, ended: { timeMs, keep } });
 	}
@@ -188,6 +200,7 @@ export class ContainerTable {
 	signalled(containerId: string, signal: number, timeMs: number): void {
 		const record = this.#containers.get(containerId);
 		if (record === undefined || record.phase === "kept" || timeMs < record.startedAtMs) return;
+		// Only the first stop signal starts a drain.
 		if (record.stopSignal !== signal || record.drainingSinceMs !== undefined) return;
 
 		// A signal says nothing about the services, so the generation is left unchanged and any inspection in progress
@@ -207,6 +220,7 @@ export class ContainerTable {
 		const names: string[] = [];
 		for (const [id, record] of this.#containers) {
 			const untilMs = Math.max(0, ...record.claims.map(({ service }) => drainingUntilMs(record, service) ?? 0));
+			// 0 means that none of the container's services is draining.
 			if (untilMs === 0 || untilMs + graceMs > nowMs) continue;
 			this.#put(id, { ...record, drainingSinceMs: undefined });
 			names.push(record.name);
@@ -225,15 +239,15 @@ export class ContainerTable {
 	}
 
 	/**
-	 * Removes the containers that are missing from the listing, except those that are being inspected, for which it
-	 * returns new inspections.
+	 * Removes the containers that are missing from the listing. Those that are being inspected are not removed, but
+	 * inspected again. Returns these new inspections.
 	 */
 	#dropMissing(listedAt: number, listed: readonly ListedContainer[]): readonly Inspection[] {
 		const inspections: Inspection[] = [];
 		const present = new Set(listed.map(({ id }) => id));
 		for (const [id, record] of this.#containers) {
 			if (present.has(id) || record.generation > listedAt) continue;
-			// If an inspection is in progress, let an inspection decide, because its result can be newer than the listing.
+			// The inspection in progress may be newer than the listing, so the container may be running after all.
 			if (record.phase === "inspecting") inspections.push(this.#inspect(id, record));
 			else this.destroyed(id);
 		}
@@ -245,6 +259,7 @@ export class ContainerTable {
 		const { repair, generations } = this.#options;
 		const { id, name, digest } = listed;
 		const record = this.#containers.get(id);
+		// The record is newer than the listing.
 		if (record !== undefined && record.generation > listedAt) return undefined;
 
 		if (listed.state === "kept") {
@@ -254,15 +269,16 @@ export class ContainerTable {
 			return undefined;
 		}
 
-		const isSettled = record?.phase === "up" && (!repair || record.digest === digest);
-		if (isSettled && !missedEvents) return undefined;
+		// After missed events, even a container that looks unchanged may have been restarted.
+		const isUpToDate = record?.phase === "up" && (!repair || record.digest === digest);
+		if (isUpToDate && !missedEvents) return undefined;
 		if (record !== undefined) return this.#inspect(id, { ...record, name, digest });
 
 		const epoch = ++this.#epoch;
 		return this.#inspect(id, { startedAtMs: 0, epoch, nextEpoch: epoch, claims: [], name, digest });
 	}
 
-	/** Gives all claims a new epoch, so that they count as unregistered. */
+	/** Gives every container a new epoch, so that all of their services are registered again. */
 	registerAgain(): void {
 		for (const [id, record] of this.#containers) {
 			const epoch = ++this.#epoch;
@@ -281,12 +297,14 @@ export class ContainerTable {
 		this.#containers.set(containerId, record);
 	}
 
+	/** Stores the record in the phase `inspecting`, and returns the inspection for the caller to carry out. */
 	#inspect(containerId: string, record: Omit<ContainerRecord, "generation" | "phase">): Inspection {
 		const generation = this.#options.generations.next();
 		this.#put(containerId, { ...record, generation, phase: "inspecting" });
 		return { containerId, generation };
 	}
 
+	/** Handles the exit of a container. With `keep`, its services stay in the registry. */
 	#end(containerId: string, record: ContainerRecord, keep: boolean): void {
 		const { repair, generations, onAbandoned } = this.#options;
 		this.destroyed(containerId);

@@ -12,39 +12,55 @@ import type {
 } from "./types.ts";
 import { unknownName } from "./types.ts";
 
-/** How many times to remove an entry that we did not register. If it still comes back, another registrator owns it. */
+/**
+ * How many times to remove an entry that has our owner name, but that we did not register. If it still comes back,
+ * another registrator is using the same owner name, so we stop removing it.
+ */
 const foundRemovalsMax = 2;
 /** The maximum number of entries whose removals are counted. */
 const foundEntriesMax = 10_000;
+
+/** The epoch of an entry that was found in the registry, rather than registered by this process. */
+const foundEpoch = 0;
+/** The epoch of an entry whose registration got no response, so that the entry may or may not exist. */
+const unconfirmedEpoch = -1;
+/** Stands in for the epoch of a rejected removal, which has no claim. */
+const removalEpoch = 0;
 
 /** An entry that is, or may be, in the registry. */
 interface KnownEntry {
 	readonly entry: RegistryEntry;
 	/**
-	 * The epoch of the claim that we registered. It is 0 if the entry was merely found in the registry, and -1 if the
-	 * registry did not respond, so that the entry may or may not exist.
+	 * The epoch of the claim under which we registered the entry, or `foundEpoch` or `unconfirmedEpoch`. A container gets
+	 * a higher epoch each time it starts, so an entry with a lower epoch than its claim is registered again.
 	 */
 	readonly epoch: number;
+	/** The generation (see `Generations`) of our last write. Listings that began before it are ignored for this entry. */
 	readonly generation: number;
 }
 
+/** The condition of an entry for which we have not written one. */
 const noCondition: WrittenCondition = { draining: false, health: "", due: false };
 
 interface Options extends Pick<ReconcilerOptions, "ownContainerName" | "repair" | "conditions"> {
 	readonly generations: Generations;
 }
 
-/** The entries that the registry has, as far as we know, and the operations that change them. */
+/**
+ * Tracks the entries that the registry has, as far as we know, and plans the operations that make them match the
+ * containers' claims (the services that they want registered). Besides its registration, each entry has a condition:
+ * whether it is draining, and its health.
+ */
 export class EntryTable {
 	readonly #options: Options;
 	readonly #known = new Map<string, KnownEntry>();
 	readonly #inProgress = new Map<string, Operation>();
-	/**
-	 * The last written condition, by entry key. An entry without one is not draining, and we have not reported its
-	 * health.
-	 */
+	/** The last written condition, by entry key. */
 	readonly #conditions = new Map<string, WrittenCondition>();
-	/** The epoch of the claim that the registry rejected, by entry key. 0 stands for a rejected removal. */
+	/**
+	 * The rejected operations, which are not retried until `clearRejections` is called. Maps an entry key to the epoch of
+	 * the rejected claim, or to `removalEpoch`.
+	 */
 	readonly #refused = new Map<string, number>();
 	/**
 	 * How many times we have removed each entry that we found but did not register. The count is reset when we register
@@ -56,14 +72,17 @@ export class EntryTable {
 		this.#options = options;
 	}
 
-	/** Implements `Reconciler.registryListed`. `wanted` holds the containers' claims. */
+	/**
+	 * Updates the table from a complete listing of the registry. `draining` holds the keys of the entries that are
+	 * draining there. Returns the entries that keep coming back after we remove them.
+	 */
 	listed(
 		listedAt: number,
 		entries: readonly RegistryEntry[],
 		wanted: ReadonlyMap<string, Winner>,
 		draining: ReadonlySet<string> | undefined,
 	): readonly RegistryEntry[] {
-		// Forget the entries that have disappeared from the registry.
+		// Forget the entries that have disappeared from the registry, unless our own writes are newer than the listing.
 		const present = new Set(entries.map(({ key }) => key));
 		for (const [key, { generation: touchedAt }] of this.#known) {
 			if (present.has(key) || this.#inProgress.has(key) || touchedAt >= listedAt) continue;
@@ -71,6 +90,7 @@ export class EntryTable {
 			this.#conditions.delete(key);
 		}
 
+		// Record the listed entries that are known, claimed, or have our owner name. The others belong to other programs.
 		const contested: RegistryEntry[] = [];
 		for (const entry of entries) {
 			const { key } = entry;
@@ -78,7 +98,7 @@ export class EntryTable {
 			if (this.#inProgress.has(key) || (known !== undefined && known.generation > listedAt)) continue;
 
 			if (known !== undefined || wanted.has(key)) {
-				this.#known.set(key, { entry, epoch: known?.epoch ?? 0, generation: known?.generation ?? 0 });
+				this.#known.set(key, { entry, epoch: known?.epoch ?? foundEpoch, generation: known?.generation ?? 0 });
 				const condition = this.#conditions.get(key) ?? noCondition;
 				if (draining !== undefined) this.#conditions.set(key, { ...condition, draining: draining.has(key) });
 			} else if (this.#options.ownContainerName(entry) !== undefined && this.#recordUnclaimed(entry))
@@ -88,13 +108,16 @@ export class EntryTable {
 	}
 
 	/**
-	 * Records an entry that no container claims, so that it gets removed. If the entry has come back after every removal,
-	 * returns true, but only the first time. The entry is then left alone.
+	 * Records an entry that no container claims, so that it gets removed. An entry that has come back after
+	 * `foundRemovalsMax` removals is left alone instead. Returns true the first time that happens, so that it is reported
+	 * only once.
 	 */
 	#recordUnclaimed(entry: RegistryEntry): boolean {
 		const removals = this.#foundRemovals.get(entry.key) ?? 0;
-		if (removals < foundRemovalsMax) this.#known.set(entry.key, { entry, epoch: 0, generation: 0 });
+		if (removals < foundRemovalsMax) this.#known.set(entry.key, { entry, epoch: foundEpoch, generation: 0 });
 		if (removals !== foundRemovalsMax) return false;
+
+		// Count past the limit, so that later calls return false.
 		this.#foundRemovals.set(entry.key, removals + 1);
 		return true;
 	}
@@ -103,11 +126,11 @@ export class EntryTable {
 	found(entries: readonly RegistryEntry[]): void {
 		const generation = this.#options.generations.current();
 		for (const entry of entries) {
-			if (!this.#known.has(entry.key)) this.#known.set(entry.key, { entry, epoch: 0, generation });
+			if (!this.#known.has(entry.key)) this.#known.set(entry.key, { entry, epoch: foundEpoch, generation });
 		}
 	}
 
-	/** Forgets entries, so that they stay in the registry. */
+	/** Forgets entries, so that we never remove them from the registry. */
 	abandon(entries: readonly RegistryEntry[]): void {
 		for (const { key } of entries) this.#known.delete(key);
 	}
@@ -116,6 +139,7 @@ export class EntryTable {
 		this.#refused.clear();
 	}
 
+	/** Schedules all conditions to be written again, so that their checks do not expire. */
 	refreshConditions(): void {
 		for (const key of this.#conditions.keys()) this.#markConditionDue(key);
 	}
@@ -131,6 +155,7 @@ export class EntryTable {
 		wanted: ReadonlyMap<string, Winner>,
 		containers: { readonly isListed: boolean; undecidedNames(): ReadonlySet<string> },
 	): readonly Operation[] {
+		// Register the claimed entries that are missing or outdated, and update their conditions.
 		const operations: Operation[] = [];
 		for (const winner of wanted.values()) {
 			if (operations.length >= operationsMax) break;
@@ -138,14 +163,18 @@ export class EntryTable {
 			if (operation !== undefined) operations.push(operation);
 		}
 
-		const undecided = containers.undecidedNames();
+		// Remove the entries that no container claims.
+		const unknownContainers = containers.undecidedNames();
 		for (const [key, { entry, epoch }] of this.#known) {
 			if (operations.length >= operationsMax) break;
-			if (wanted.has(key) || this.#inProgress.has(key) || this.#refused.get(key) === 0) continue;
-			// Entries from previous runs are removed only after Docker's containers have been listed.
-			if (epoch === 0 && !containers.isListed) continue;
+			if (wanted.has(key) || this.#inProgress.has(key) || this.#refused.get(key) === removalEpoch) continue;
+			// Until Docker's containers have been listed, an entry from a previous run may still turn out to be claimed.
+			if (epoch === foundEpoch && !containers.isListed) continue;
+
+			// The same applies while its container's services are unknown. A container with an unreadable name could own any
+			// entry.
 			const container = this.#options.ownContainerName(entry);
-			if (container !== undefined && (undecided.has(container) || undecided.has(unknownName))) continue;
+			if (container !== undefined && (unknownContainers.has(container) || unknownContainers.has(unknownName))) continue;
 			operations.push({ kind: "deregister", entry });
 		}
 
@@ -160,13 +189,16 @@ export class EntryTable {
 	#planCorrection(winner: Winner): Operation | undefined {
 		const { entry, service, epoch } = winner;
 		if (this.#inProgress.has(entry.key)) return undefined;
+
 		const found = this.#known.get(entry.key);
 		const again = found !== undefined && found.entry.fingerprint === entry.fingerprint;
 		if (again && found.epoch >= epoch) return this.#planConditionWrite(winner);
+
 		if (this.#refused.get(entry.key) === epoch) return undefined;
 		return { kind: "register", entry, service, epoch, again };
 	}
 
+	/** Returns the operation that writes a registered entry's condition, or undefined if there is nothing to write. */
 	#planConditionWrite({ entry, service, drainingUntilMs }: Winner): Operation | undefined {
 		if (!this.#options.conditions) return undefined;
 		const previous = this.#conditions.get(entry.key) ?? noCondition;
@@ -177,10 +209,9 @@ export class EntryTable {
 		if (again && !previous.due) return undefined;
 
 		const drainEnd: ConditionChange = previous.draining ? { drain: "ended" } : {};
-		const change: ConditionChange = {
-			...(draining ? { drain: { untilMs: drainingUntilMs } } : drainEnd),
-			...(service.health === undefined ? {} : { health: service.health }),
-		};
+		const drainChange: ConditionChange = draining ? { drain: { untilMs: drainingUntilMs } } : drainEnd;
+		const healthChange: ConditionChange = service.health === undefined ? {} : { health: service.health };
+		const change: ConditionChange = { ...drainChange, ...healthChange };
 		if (Object.keys(change).length === 0) return undefined;
 		return { kind: "condition", entry, change, again, written: { draining, health, due: false } };
 	}
@@ -217,18 +248,20 @@ export class EntryTable {
 
 		if (outcome === "done") this.#known.set(key, { entry, epoch, generation });
 		else if (outcome === "unreachable" && this.#options.repair) {
-			this.#known.set(key, { entry, epoch: -1, generation });
+			this.#known.set(key, { entry, epoch: unconfirmedEpoch, generation });
 		} else this.#refused.set(key, epoch);
 	}
 
 	#finishRemoval(key: string, outcome: Outcome): void {
 		this.#refused.delete(key);
 		if (outcome === "done") this.#conditions.delete(key);
+
+		// Without `repair`, a failed removal is not retried, so the entry is forgotten either way.
 		if (outcome === "done" || !this.#options.repair) {
-			const wasFound = this.#known.get(key)?.epoch === 0;
+			const wasFound = this.#known.get(key)?.epoch === foundEpoch;
 			if (wasFound) this.#foundRemovals.set(key, (this.#foundRemovals.get(key) ?? 0) + 1);
 			this.#known.delete(key);
-		} else if (outcome === "refused") this.#refused.set(key, 0);
+		} else if (outcome === "refused") this.#refused.set(key, removalEpoch);
 	}
 
 	overview(wanted: ReadonlyMap<string, Winner>): Overview["services"] {

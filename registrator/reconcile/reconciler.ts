@@ -22,7 +22,7 @@ export function createReconciler(options: ReconcilerOptions): Reconciler {
 		inspected: (inspection, response) => containers.inspected(inspection, response),
 		changed: (containerId) => containers.changed(containerId),
 		signalled: (containerId, signal, timeMs) => containers.signalled(containerId, signal, timeMs),
-		replacing: (idStart, timeMs) => containers.replacing(idStart, timeMs),
+		replacing: (idPrefix, timeMs) => containers.replacing(idPrefix, timeMs),
 		endOverdueDrains: (nowMs, graceMs) => containers.endOverdueDrains(nowMs, graceMs),
 		died: (containerId, timeMs, keep) => containers.died(containerId, timeMs, keep),
 		destroyed: (containerId) => containers.destroyed(containerId),

@@ -1,7 +1,7 @@
 import type { ServiceHealth } from "../mapping/health.ts";
 import type { WantedService } from "../mapping/registration.ts";
 
-/** A service in the registry, as its readers see it. */
+/** A service in the registry, as the registry's clients see it. */
 export interface RegistryEntry {
 	/** Identifies the entry in the backend, as an ID or a path. */
 	readonly key: string;
@@ -9,17 +9,19 @@ export interface RegistryEntry {
 	readonly id: string;
 	/** The service name. */
 	readonly name: string;
-	/** Two entries have the same fingerprint if readers see no difference between them. */
+	/** Two entries have the same fingerprint if clients see no difference between them. */
 	readonly fingerprint: string;
-	/** `OWNER:CONTAINER`, if a registrator has marked the service as a container. */
+	/** `OWNER:CONTAINER`, if a registrator has recorded in the service's Meta which container the service belongs to. */
 	readonly mark?: string | undefined;
 }
 
+/** A write to the registry: registering a service, updating its condition (draining and health), or removing it. */
 export type Operation =
 	| {
 			readonly kind: "register";
 			readonly entry: RegistryEntry;
 			readonly service: WantedService;
+			/** The sequence number of the container's start. A later start has a higher epoch. */
 			readonly epoch: number;
 			/** True if, as far as we know, the registry already has this entry. */
 			readonly again: boolean;
@@ -40,7 +42,10 @@ export type Operation =
 
 /** A change to a service's condition (draining or health), which determines whether clients should use it. */
 export interface ConditionChange {
-	/** Starts maintenance because the container received its stop signal, or ends that maintenance. */
+	/**
+	 * Puts the service into maintenance because its container received its stop signal. `ended` takes it out of
+	 * maintenance again.
+	 */
 	readonly drain?: { readonly untilMs: number } | "ended";
 	readonly health?: ServiceHealth;
 }
@@ -48,14 +53,15 @@ export interface ConditionChange {
 /** The last condition of an entry that was written to the registry. */
 export interface WrittenCondition {
 	readonly draining: boolean;
+	/** The `ServiceHealth` as JSON, or "" if no health was reported. */
 	readonly health: string;
 	/** Whether the condition must be written again even if it has not changed. */
 	readonly due: boolean;
 }
 
 /**
- * The result of a write. `refused` means that the registry rejected it, and `unreachable` that it may or may not have
- * taken effect.
+ * The result of a write. `done` means that it succeeded, and `refused` that the registry rejected it. `unreachable`
+ * means that there was no response, so the write may or may not have taken effect.
  */
 export type Outcome = "done" | "refused" | "unreachable";
 
@@ -78,12 +84,13 @@ export interface ListedContainer {
 }
 
 /**
- * The placeholder for a container name that cannot be read. Any of our entries could belong to such a container, so
- * none is removed until the container can be read.
+ * The placeholder for a container name that cannot be read, for example because the file that declares the container is
+ * corrupt. Any of our entries could belong to such a container, so no entry is removed until the name is known.
  */
 export const unknownName = "?";
 
 export interface ReconcilerOptions {
+	/** Returns the entry that the registry will list once the service is registered. */
 	readonly entryOf: (service: WantedService) => RegistryEntry;
 	/**
 	 * Returns the name of the container that an entry belongs to, if this registrator wrote the entry in this run or a
@@ -135,9 +142,9 @@ export interface Reconciler {
 	 */
 	signalled(containerId: string, signal: number, timeMs: number): void;
 	/**
-	 * Reports that Compose is about to stop the container whose ID begins with `idPrefix`. A routed container starts
-	 * draining now. Otherwise it might close its connections on the stop signal before the balancer has been updated, and
-	 * requests would be lost.
+	 * Reports that Compose is about to stop the container whose ID begins with `idPrefix`. If the container has routes,
+	 * it starts draining now. Waiting for the stop signal would lose requests, because the container might close its
+	 * connections before the balancer has been updated.
 	 */
 	replacing(idPrefix: string, timeMs: number): void;
 	/**
@@ -169,8 +176,9 @@ export interface Reconciler {
 		options: { readonly missedEvents: boolean },
 	): readonly Inspection[];
 	/**
-	 * Handles a complete listing of the registry, which replaces the known entries. Entries from previous runs will be
-	 * removed. `draining` holds the keys of the entries that are draining in the registry.
+	 * Handles a complete listing of the registry, which replaces the known entries. Our entries that no container claims,
+	 * such as those from previous runs, are scheduled for removal. `draining` holds the keys of the entries that are
+	 * draining in the registry.
 	 *
 	 * Returns the entries that have come back after every removal, because another program registers services under our
 	 * owner name. They are ignored from then on.
@@ -194,6 +202,7 @@ export interface Reconciler {
 	 * `finished`.
 	 */
 	plan(operationsMax: number): readonly Operation[];
+	// Records the outcome of an operation that `plan` returned.
 	finished(operation: Operation, outcome: Outcome): void;
 	/** Returns the services that the containers claim, regardless of what the registry has. */
 	wanted(): readonly WantedEntry[];
@@ -208,8 +217,10 @@ export interface WantedEntry {
 }
 
 /**
- * In the `inspecting` phase, the container is running and keeps its previous services until the inspection returns. For
- * `kept`, see `ListedContainer`.
+ * - `inspecting`: the container's details are being fetched from Docker. It keeps its previous services until they
+ *   arrive.
+ * - `up`: the container is running, and its services are known.
+ * - `kept`: the container has failed, but keeps its services because of `-deregister on-success`.
  */
 export type ContainerPhase = "inspecting" | "up" | "kept";
 
@@ -225,7 +236,7 @@ export interface Overview {
 		readonly name: string;
 		readonly address: string;
 		readonly port: number;
-		/** `refused` means that the registry rejected the service. */
+		/** `pending` means that the service has not been written yet, and `refused` that the registry rejected it. */
 		readonly state: "registered" | "pending" | "refused";
 		/**
 		 * When its container is expected to have exited, in milliseconds since the epoch. Absent unless the service is
@@ -237,7 +248,10 @@ export interface Overview {
 	}[];
 }
 
-/** A counter that orders all events, to tell whether a response or a listing is older than other information. */
+/**
+ * A logical clock. Each event, listing and completed write begins a new generation, so comparing generations shows
+ * whether a response or a listing is older than other information.
+ */
 export interface Generations {
 	current(): number;
 	/** Begins a new generation and returns its number. */

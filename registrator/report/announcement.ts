@@ -2,7 +2,10 @@ import type { AnnouncedTool, ToolProblem } from "../../client/index.ts";
 import type { Overview } from "../reconcile/types.ts";
 import type { SyncStatus } from "./status.ts";
 
-/** A source of containers. It has no overview until it starts syncing with the registry. */
+/**
+ * A source of containers, such as a Docker engine. `overview` returns undefined until syncing with the registry has
+ * begun.
+ */
 export interface AnnouncedSource {
 	readonly status: SyncStatus;
 	readonly overview: () => Overview | undefined;
@@ -15,7 +18,8 @@ export function announcedState(sources: readonly AnnouncedSource[]): ReturnType<
 	const services = overviews.flatMap((overview) => overview.services);
 	const missing = services.filter(({ state }) => state !== "registered");
 
-	// A rejected service goes back to pending during each retry, so look at the recorded rejections instead of its state.
+	// A rejected service returns to the state `pending` during each retry, so use the recorded rejections instead of its
+	// state.
 	const refusals = missing.flatMap(({ id }) => {
 		const reason = sources.map(({ status }) => status.refusals.get(id)).find((found) => found !== undefined);
 		return reason === undefined ? [] : [`the registry rejected the service ${id}: ${reason}`];
@@ -29,19 +33,20 @@ export function announcedState(sources: readonly AnnouncedSource[]): ReturnType<
 		...(refusals.length === 0 ? [] : [`${refusals.length} rejected by the registry`]),
 	];
 
-	const Problems = [...sources.flatMap(({ status }) => dockerProblems(status)), ...refusalProblems(refusals)];
+	// Crashed containers are reported too, but they do not affect the registrator's readiness.
+	const blocking = [...sources.flatMap(({ status }) => dockerProblems(status)), ...refusalProblems(refusals)];
 	const isListed = sources.some(({ status }) => status.dockerListed);
 	return {
-		Ready: isListed && pending === 0 && Problems.length === 0,
+		Ready: isListed && pending === 0 && blocking.length === 0,
 		Summary: parts.join(", "),
 		Files: [],
-		Problems: [...Problems, ...sources.flatMap(({ status }) => containerProblems(status))],
+		Problems: [...blocking, ...sources.flatMap(({ status }) => containerProblems(status))],
 	};
 }
 
 /**
- * Returns one problem per crashed container. A crash loop that has used up its restarts is found by both detectors, but
- * is reported only once.
+ * Returns one problem per crashed container. A container that has used up its restarts appears in both `crashLoops` and
+ * `crashes`, and is reported only from `crashes`.
  */
 function containerProblems({ crashLoops, crashes }: SyncStatus): readonly ToolProblem[] {
 	const down = crashes?.problems() ?? [];
@@ -59,7 +64,10 @@ function dockerProblems({ dockerProblem, dockerListed }: SyncStatus): readonly T
 	return [{ Code: "docker-unreachable", Text: `${sentence} ${effect}` }];
 }
 
-/** Combines all rejections into one problem, because a missing permission affects every service. */
+/**
+ * Combines all rejections into one problem, because a single cause, such as a missing permission, can affect every
+ * service.
+ */
 function refusalProblems([first, ...others]: readonly string[]): readonly ToolProblem[] {
 	if (first === undefined) return [];
 	return [

@@ -6,7 +6,8 @@ import { ChangeLog } from "../../lib/tools/change-log.ts";
 const servicesMax = 10_000;
 
 /**
- * A write that begins more than this long after an event has some other cause, such as a registry that lost its data.
+ * A write that begins more than this long after an event is not attributed to that event. It has some other cause, such
+ * as a registry that lost its data.
  */
 const causeMsMax = 30_000;
 
@@ -25,11 +26,13 @@ export class ContainerTimes {
 	readonly #clock: Clock;
 	readonly log: ChangeLog;
 	/**
-	 * The time of the last event of each container whose services are not known yet. Containers that have exited stay
-	 * here until newer ones evict them.
+	 * The time of each container's last event, until the container is inspected. Containers that have exited are never
+	 * inspected, so they stay here until newer ones evict them.
 	 */
 	readonly #events = new BoundedMap<string, number>({ entriesMax: servicesMax });
+	/** The container ID, by service ID. */
 	readonly #containers = new BoundedMap<string, string>({ entriesMax: servicesMax });
+	/** The event that is waiting to be written, by service ID. */
 	readonly #causes = new BoundedMap<string, Cause>({ entriesMax: servicesMax });
 
 	constructor(clock: Clock) {
@@ -51,7 +54,8 @@ export class ContainerTimes {
 		this.#events.delete(containerId);
 
 		for (const id of serviceIds) {
-			// A new container that reuses an old one's name does not inherit its events.
+			// A new container can reuse an old one's name, and thus its service IDs. It must not inherit the old container's
+			// events.
 			if (this.#containers.get(id) !== containerId) this.#causes.delete(id);
 			this.#containers.set(id, containerId);
 			if (eventMs !== undefined) this.#recordCause(id, eventMs);
@@ -70,12 +74,18 @@ export class ContainerTimes {
 			if (isRemoval) this.#containers.delete(id);
 
 			const endMs = this.#clock.monotonicMs();
+
+			// The arguments are the names of the steps, and the times at which they begin and end.
 			const change = { Service: name, Instance: id };
 			if (isCause) this.log.add(change, ["event", "register"], [cause.eventMs, startMs, endMs]);
 			else this.log.add(change, ["register"], [startMs, endMs]);
 		};
 	}
 
+	/**
+	 * Records the event as the cause of the service's next write, unless a write for an earlier event has not succeeded
+	 * yet.
+	 */
 	#recordCause(service: string, eventMs: number): void {
 		if (this.#causes.get(service)?.isTried !== true) this.#causes.set(service, { eventMs, isTried: false });
 	}

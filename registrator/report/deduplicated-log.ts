@@ -1,7 +1,9 @@
 import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 import type { Fields, Logger } from "../../lib/log/index.ts";
 
-/** The maximum number of subjects whose last lines are remembered. Beyond that, some lines are logged again. */
+/**
+ * The maximum number of subjects whose last lines are remembered. A subject that is evicted has its lines logged again.
+ */
 const subjectsMax = 10_000;
 
 interface Line {
@@ -10,7 +12,10 @@ interface Line {
 	readonly fields?: Fields;
 }
 
-/** A log for loops that repeatedly find the same problem. */
+/**
+ * A log for loops that repeatedly find the same problem. Lines are grouped by subject, such as a container or service
+ * ID.
+ */
 export interface DeduplicatedLog {
 	/**
 	 * Logs the lines unless they are the same as the last ones for this subject. An empty list means that the subject's

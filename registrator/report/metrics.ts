@@ -9,12 +9,18 @@ import type { Overview } from "../reconcile/types.ts";
 import { type CountName, countDescriptions, type SyncStatus } from "./status.ts";
 
 const gauges = {
-	disco_registrator_containers: { type: "gauge", help: "Known containers." },
+	disco_registrator_containers: { type: "gauge", help: "Containers that the registrator is tracking." },
 	disco_registrator_registry_reachable: { type: "gauge", help: "1 while the registry is reachable." },
-	disco_registrator_services: { type: "gauge", help: "Services to register." },
+	disco_registrator_services: {
+		type: "gauge",
+		help: "Services that should be in the registry, whether or not they are registered yet.",
+	},
 	disco_registrator_services_pending: { type: "gauge", help: "Services that are not in the registry yet." },
 	disco_registrator_services_refused: { type: "gauge", help: "Services that the registry has rejected." },
-	disco_registrator_source_connected: { type: "gauge", help: "1 while events arrive from every source." },
+	disco_registrator_source_connected: {
+		type: "gauge",
+		help: "1 while the registrator is connected to all of its container sources, such as Docker.",
+	},
 } as const satisfies MetricTable;
 
 /** All of the registrator's metrics, except the process metrics. */
@@ -28,6 +34,7 @@ export const registratorMetrics: MetricTable = {
 	),
 };
 
+/** Converts a name such as `dockerEvents` to `disco_registrator_docker_events_total`. */
 function counterMetricName(countName: string): string {
 	return `disco_registrator_${countName.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)}_total`;
 }

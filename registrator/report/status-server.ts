@@ -16,8 +16,9 @@ export interface StatusServerOptions {
 	readonly sources: readonly StatusSource[];
 }
 
-/** A source of containers. */
+/** A source of containers, such as a Docker engine or a Compose file. */
 export interface StatusSource {
+	/** The owner name, which is the first part of the IDs of this source's services. */
 	readonly owner: string;
 	/** Address of the source, without secrets. */
 	readonly address: string;
@@ -55,7 +56,8 @@ async function renderPage(path: string, options: StatusServerOptions): Promise<P
 		case "/health":
 			return plainPage(200, "ok\n");
 		case "/ready": {
-			const reasons = [...new Set((await Promise.all(options.sources.map(notReadyReasons))).flat())];
+			const reasonsBySource = await Promise.all(options.sources.map(notReadyReasons));
+			const reasons = [...new Set(reasonsBySource.flat())];
 			return reasons.length === 0 ? plainPage(200, "ready\n") : plainPage(503, `${reasons.join("\n")}\n`);
 		}
 		case "/state":
@@ -71,12 +73,13 @@ async function renderPage(path: string, options: StatusServerOptions): Promise<P
 
 async function notReadyReasons({ status, answers, address }: StatusSource): Promise<string[]> {
 	const { dockerConnected, dockerListed, registryReachable } = status;
-	return [
-		...(dockerConnected ? [] : [`not connected to ${address}`]),
-		...(!dockerConnected || (await answers()) ? [] : [`${address} is not responding`]),
-		...(dockerListed ? [] : ["the containers have not been listed yet"]),
-		...(registryReachable ? [] : ["the registry cannot be reached"]),
-	];
+	const reasons: string[] = [];
+
+	if (!dockerConnected) reasons.push(`not connected to ${address}`);
+	else if (!(await answers())) reasons.push(`${address} is not responding`);
+	if (!dockerListed) reasons.push("the containers have not been listed yet");
+	if (!registryReachable) reasons.push("the registry cannot be reached");
+	return reasons;
 }
 
 function describeState({ version, registry, sources }: StatusServerOptions) {
@@ -104,10 +107,8 @@ function mergeOverviews(sources: StatusServerOptions["sources"]): Overview {
 
 function sumCounts(sources: StatusServerOptions["sources"]): Record<CountName, number> {
 	const sum = (name: CountName) => sources.reduce((total, { status }) => total + status.counts[name], 0);
-	return Object.fromEntries(Object.keys(countDescriptions).map((name) => [name, sum(name as CountName)])) as Record<
-		CountName,
-		number
-	>;
+	const totals = Object.keys(countDescriptions).map((name) => [name, sum(name as CountName)]);
+	return Object.fromEntries(totals) as Record<CountName, number>;
 }
 
 /** Returns the current metrics of all sources. */

@@ -4,18 +4,21 @@ import type { Crashes } from "../docker/crashes.ts";
 
 const refusalsMax = 10_000;
 
-/** The state of a running registrator, for `-http` and for the agent. */
+/** The state of a running registrator. The status server (`-http`) shows it, and a summary is sent to the agent. */
 export interface SyncStatus {
 	/** Whether Docker's event stream is open. */
 	dockerConnected: boolean;
 	/** Whether Docker's containers have been listed at least once. */
 	dockerListed: boolean;
-	/** The reason why Docker cannot be followed. Each successful listing clears it. */
+	/** The reason why Docker's containers or events cannot be read. Each successful listing clears it. */
 	dockerProblem: string | undefined;
 	registryReachable: boolean;
 	/** The reason why the registry rejected a service's last registration, by service ID. */
 	readonly refusals: BoundedMap<string, string>;
-	/** Absent until the registrator follows containers, and always absent with `-compat`. */
+	/**
+	 * The detectors for restarting and for crashed containers. They are absent until the registrator starts watching
+	 * containers, and always absent with `-compat`.
+	 */
 	crashLoops?: CrashLoops;
 	crashes?: Crashes;
 	readonly counts: Record<CountName, number>;

@@ -17,10 +17,14 @@ export interface SerializedError {
 	readonly message: string;
 }
 
-/** The services of a project, or the reason why it cannot be read, as plain data. */
+/** The result of reading a Compose project, as plain data that a worker thread can return. */
 export interface ComposeOutcome {
 	/** The version of each file that was read (see `fileVersion`), by path. */
 	readonly versions: ReadonlyMap<string, string>;
+	/**
+	 * The error if the whole project cannot be read. Otherwise one element per service, which may hold that service's
+	 * error.
+	 */
 	readonly result:
 		| SerializedError
 		| readonly (
@@ -68,10 +72,12 @@ async function readDeclarations(
 	});
 
 	return services.map(({ path, name, fields: declared, problem }) => {
+		// This is the name that Compose gives to the service's first container.
 		const container = `${project}-${name}-1`;
 		// This is the name that Compose gives to an image that it builds.
 		const image = declared["image"] ?? `${project}-${name}`;
 		if (problem === undefined) return parseDeclaration(container, { ...declared, image }, `${path}: services: ${name}`);
+
 		const containerName = declared["container_name"];
 		return brokenDeclaration(container, typeof containerName === "string" ? containerName : undefined, path, problem);
 	});

@@ -9,7 +9,7 @@ const heapMiB = 512;
 
 /**
  * Returns a function that reads a Compose project. The files are parsed only when one of them has changed. Parsing runs
- * in a worker thread, so that large files do not delay check heartbeats.
+ * in a worker thread, so that large files do not delay the periodic writes that keep health checks from expiring.
  */
 export function composeReader(
 	getPaths: () => readonly string[],

@@ -4,15 +4,18 @@ import { unknownName } from "../reconcile/types.ts";
 import { toInspectResponse } from "./declared.ts";
 
 /**
- * A container declared by a source. It holds either the equivalent of Docker's inspect response, or the reason why the
- * declaration cannot be read.
+ * A service that is declared in a source other than Docker (such as a Compose file), presented as a container. It holds
+ * either the equivalent of Docker's inspect response, or the reason why the declaration cannot be read.
  */
 export type Declaration = {
 	readonly id: string;
 	readonly name: string;
 } & ({ readonly inspect: Readonly<Record<string, unknown>> } | { readonly problem: DiscoError });
 
-/** Parses one declared service. An error becomes that service's `problem` and does not affect other services. */
+/**
+ * Parses one declared service. An error becomes that service's `problem` and does not affect other services. `where` is
+ * the prefix for error messages.
+ */
 export function parseDeclaration(name: string, declared: unknown, where: string): Declaration {
 	try {
 		const inspect = toInspectResponse(name, declared, where);
@@ -34,6 +37,7 @@ export function brokenDeclaration(
 	where: string,
 	error: unknown,
 ): Declaration {
+	// Wrap any other error, so that its message says where it occurred.
 	if (errorCode(error) !== "SOURCE_INVALID" && errorCode(error) !== "SOURCE_UNREADABLE") {
 		const problem = new DiscoError("SOURCE_INVALID", `${where}: ${errorMessage(error)}`, {
 			cause: error,
@@ -43,10 +47,15 @@ export function brokenDeclaration(
 	}
 
 	const container = replaceUnprintable(containerName ?? name);
+	// Several containers can have an unreadable name, so append the service's name to keep their IDs distinct.
 	const id = container === unknownName ? `${unknownName}${name}` : container;
 	return { id, name: container, problem: error as DiscoError };
 }
 
+/**
+ * Returns the service's `container_name`: undefined if it is not set, or `unknownName` if it is not a string or a
+ * number.
+ */
 function declaredContainerName(declared: unknown): string | undefined {
 	if (typeof declared !== "object" || declared === null) return undefined;
 	const { container_name: name } = declared as Readonly<Record<string, unknown>>;

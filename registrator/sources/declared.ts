@@ -3,7 +3,7 @@ import { replaceUnprintable } from "../mapping/names.ts";
 import { findMistypedKey } from "./keys.ts";
 import { type DeclaredPort, exposedPorts, publishedPorts } from "./ports.ts";
 
-/** Maximum number of ports. Each port becomes a service, so a range of all ports is treated as a mistake. */
+/** Maximum number of ports per service. Each port becomes a registration, so a huge range is treated as a mistake. */
 const portsMax = 1_000;
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -23,6 +23,7 @@ export function toInspectResponse(name: string, declared: unknown, where: string
 		throw invalid(`${where}: unknown key "${mistyped.key}"; did you mean "${mistyped.meant}"?`);
 
 	const containerName = replaceUnprintable(expectText(service["container_name"], `${where}: container_name`) || name);
+	// The list form of `networks` has no addresses, so only the map form is read.
 	const networks = Object.entries(Array.isArray(service["networks"]) ? {} : optionalObject(service, "networks", where));
 	const published = expectList(service["ports"], `${where}: ports`).flatMap((port) =>
 		publishedPorts(port, `${where}: ports`),
@@ -30,13 +31,17 @@ export function toInspectResponse(name: string, declared: unknown, where: string
 	const exposed = expectList(service["expose"], `${where}: expose`).flatMap((port) =>
 		exposedPorts(port, `${where}: expose`),
 	);
+
 	const mode = expectText(service["network_mode"], `${where}: network_mode`) || networks[0]?.[0] || "default";
-	// Engines also list ports without a binding if the container has its own network.
+	// Like Docker, list exposed ports without a binding, but only if the container has its own network.
 	const unbound = mode === "host" || mode === "none" ? [] : exposed;
 	if (published.length + exposed.length > portsMax) throw invalid(`${where}: more than ${portsMax} ports`);
 
 	const ports = new Map<string, DeclaredPort[]>();
 	for (const port of published) ports.set(port.inner, [...(ports.get(port.inner) ?? []), port]);
+
+	const hostBindings = (bindings: readonly DeclaredPort[]) =>
+		bindings.filter(({ HostPort }) => HostPort !== "").map(({ HostIp, HostPort }) => ({ HostIp, HostPort }));
 
 	return {
 		Id: containerName,
@@ -53,10 +58,7 @@ export function toInspectResponse(name: string, declared: unknown, where: string
 		NetworkSettings: {
 			Ports: Object.fromEntries([
 				...unbound.map((inner) => [inner, []]),
-				...[...ports].map(([inner, bindings]) => [
-					inner,
-					bindings.filter(({ HostPort }) => HostPort !== "").map(({ HostIp, HostPort }) => ({ HostIp, HostPort })),
-				]),
+				...[...ports].map(([inner, bindings]) => [inner, hostBindings(bindings)]),
 			]),
 			Networks: Object.fromEntries(
 				networks.map(([network, settings]) => {
@@ -102,6 +104,7 @@ function parsePairs(value: unknown, where: string): [string, string][] {
 	]);
 }
 
+/** Converts a scalar to a string, and a missing value to "". Error: `SOURCE_INVALID` for a list or a map. */
 function expectText(value: unknown, where: string): string {
 	if (value === undefined || value === null) return "";
 	if (typeof value !== "object") return String(value);

@@ -1,6 +1,6 @@
 import { nearest } from "../../lib/text/nearest.ts";
 
-/** The service keys that affect registration. */
+/** The keys of a Compose service that affect its registration. */
 const relevantKeys = [
 	"container_name",
 	"env_file",

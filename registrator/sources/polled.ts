@@ -6,9 +6,10 @@ import type { Reader } from "./readers.ts";
 const pollIntervalMs = 2_000;
 
 /**
- * Polls a reader and presents its containers as if Docker were running them. A container that appears or changes emits
- * a `start` event, and one that disappears emits `die`. An unreadable container keeps its services. If a whole read
- * fails, nothing changes, but the event stream ends and the caller reopens it.
+ * Polls a source such as a Compose file, and presents its containers through the `Docker` interface. A container that
+ * appears or changes emits a `start` event, and one that disappears emits `die`. A container whose declaration is
+ * invalid keeps its services. If the entire source cannot be read, the services do not change, but the event stream
+ * ends and the caller reopens it.
  */
 export function polledSource(address: string, read: Reader, clock: Clock): Docker {
 	/** The result of the last read. `inspect` uses it instead of reading again. */

@@ -16,6 +16,8 @@ interface Range {
 
 const portMax = 65_535;
 const allAddresses = "0.0.0.0";
+const portOrRangePattern = /^\d+(-\d+)?$/;
+const optionalPortOrRangePattern = /^(\d+(-\d+)?)?$/;
 
 /**
  * Parses an element of `ports`: `80`, `8001:80`, `127.0.0.1:8001:80/udp`, `[::1]:8001:80`, a range such as
@@ -30,8 +32,13 @@ export function publishedPorts(port: unknown, where: string): DeclaredPort[] {
 		return pairPorts(inner, published ?? "", parseProtocol(protocol ?? "tcp", where), hostIp ?? "", where);
 	}
 
+	// The short form is [[HOST_IP:]HOST_PORTS:]CONTAINER_PORTS[/PROTOCOL], where HOST_PORTS can be empty.
 	const match = /^(?:(?:(\[[^\]]+\]|[^:]*):)?([^:]*):)?([^:/]+)(?:\/(\w+))?$/.exec(String(port));
-	if (match?.[3] === undefined || !/^\d+(-\d+)?$/.test(match[3]) || !/^(\d+(-\d+)?)?$/.test(match[2] ?? "")) {
+	if (
+		match?.[3] === undefined ||
+		!portOrRangePattern.test(match[3]) ||
+		!optionalPortOrRangePattern.test(match[2] ?? "")
+	) {
 		throw invalid(`${where}: "${String(port)}" is not a port; use a form such as 80, 8001:80 or 127.0.0.1:8001:80/udp`);
 	}
 
@@ -55,6 +62,8 @@ export function exposedPorts(port: unknown, where: string): string[] {
 function pairPorts(inner: Range, published: unknown, protocol: string, hostIp: unknown, where: string): DeclaredPort[] {
 	const HostIp = hostIp === "" ? allAddresses : String(hostIp);
 	const names = expandRange(inner).map((number) => `${number}/${protocol}`);
+
+	// Without a host port, or with port 0, Docker would choose one.
 	if (published === "" || String(published) === "0")
 		return names.map((name) => ({ inner: name, HostIp, HostPort: "" }));
 

@@ -11,7 +11,7 @@ export async function readText(path: string): Promise<string> {
 	});
 }
 
-/** Returns the result of `readText`, or undefined if the file does not exist. */
+/** Waits for a call to `readText`, and returns undefined instead of failing if the file does not exist. */
 export async function ignoreMissingFile(text: Promise<string>): Promise<string | undefined> {
 	return text.catch((error: unknown) => {
 		if (errorCode((error as DiscoError).cause) === "ENOENT") return undefined;
@@ -21,7 +21,7 @@ export async function ignoreMissingFile(text: Promise<string>): Promise<string |
 
 /** Returns the error for a file, directory or command that cannot be read. */
 export function unreadableError(where: string, error: unknown): DiscoError {
-	// Our own errors already begin with the file's name.
+	// Our own errors already begin with `where`, so do not repeat it.
 	const text = errorMessage(error).startsWith(where) ? firstLine(error) : `${where}: ${firstLine(error)}`;
 	return new DiscoError("SOURCE_UNREADABLE", text, { cause: error, retryable: true });
 }
@@ -29,13 +29,13 @@ export function unreadableError(where: string, error: unknown): DiscoError {
 /** Returns the first line of an error's message. */
 export function firstLine(error: unknown): string {
 	const [line = ""] = errorMessage(error).split("\n", 1);
-	// Remove the code, the system call and the path that Node adds.
+	// Reduce Node's "ENOENT: no such file or directory, open '/path'" to "no such file or directory".
 	return line.replace(/\bE[A-Z]{3,}: /, "").replace(/, \w+ '.*'$/, "");
 }
 
 /**
  * Returns a string that changes whenever the result of reading the file changes: the file's text, or the error message.
- * An error is prefixed with a NUL byte, which no text file contains.
+ * An error is prefixed with a NUL byte, so that it cannot equal the text of a file.
  */
 export function fileVersion(text: Promise<string>): Promise<string> {
 	return text.catch((error: unknown) => `\0${errorMessage(error)}`);

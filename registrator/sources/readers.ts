@@ -16,8 +16,8 @@ import type { SourceOption } from "./source-option.ts";
 import { parseSystemdDeclarations, unitProperties } from "./systemd.ts";
 
 /**
- * Returns everything that a source currently declares. Errors: `SOURCE_INVALID` and `SOURCE_UNREADABLE`, which name the
- * file, if the source as a whole cannot be read. The registrations then do not change.
+ * Returns everything that a source currently declares. If the source as a whole cannot be read, it fails with
+ * `SOURCE_INVALID` or `SOURCE_UNREADABLE`, and the existing registrations stay unchanged.
  */
 export type Reader = () => Promise<readonly Declaration[]>;
 
@@ -69,8 +69,10 @@ function dirReader(dir: string): Reader {
 			if (!("problem" in declaration)) containers.set(path, declaration.id);
 			return declaration;
 		} catch (error) {
-			const known = containers.get(path) ?? (text.includes('"container_name"') ? unknownName : undefined);
-			return brokenDeclaration(name, known, path, error);
+			// The container's name is needed to keep its registrations. If the file has never been read successfully but
+			// seems to set `container_name`, the name could be anything.
+			const fallbackName = text.includes('"container_name"') ? unknownName : undefined;
+			return brokenDeclaration(name, containers.get(path) ?? fallbackName, path, error);
 		}
 	};
 
@@ -150,6 +152,7 @@ async function captureOutput(
 async function parseSourceJson(where: string, text: string): Promise<unknown> {
 	try {
 		const value = JSON.parse(text) as unknown;
+		// `JSON.parse` can round integers of 16 or more digits, so use a parser that keeps them exact.
 		return /\d{16}/.test(text) ? withAllDigits(parseFirstJson(text)) : value;
 	} catch (error) {
 		const message = (await describeSyntaxError(text, where)) ?? `${where}: ${firstLine(error)}`;
@@ -157,7 +160,11 @@ async function parseSourceJson(where: string, text: string): Promise<unknown> {
 	}
 }
 
-/** Describes a syntax error in a JSON object with its line, cause and remedy, which Node's own message lacks. */
+/**
+ * Describes a syntax error in a JSON object with its line, cause and remedy, which Node's own message lacks. It uses
+ * the configuration file parser, which also reads JSON. Returns undefined if the text is not an object or if that
+ * parser accepts it.
+ */
 async function describeSyntaxError(text: string, where: string): Promise<string | undefined> {
 	if (!text.trimStart().startsWith("{")) return undefined;
 	const { readConfig } = await import("../../lib/hcl/index.ts");
@@ -169,7 +176,10 @@ async function describeSyntaxError(text: string, where: string): Promise<string 
 	}
 }
 
-/** Converts a value to the form that `JSON.parse` returns, but keeps all digits of long integers. */
+/**
+ * Converts the result of `parseFirstJson`, in which objects are `Map`s and long integers are exact, to plain objects
+ * and arrays.
+ */
 function withAllDigits(value: Json): unknown {
 	if (value instanceof Map)
 		return Object.fromEntries([...value].map(([key, each]) => [key, withAllDigits(each as Json)]));

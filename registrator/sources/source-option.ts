@@ -23,7 +23,7 @@ export function parseSource(text: string): SourceOption {
 		const advice = meant === undefined || meant === kind ? "" : ` (did you mean ${meant}?)`;
 		throw new DiscoError(
 			"OPTION_INVALID",
-			`-source: "${text}" is not one of docker, compose=FILE, systemd[=PATTERN], dir=PATH or exec=COMMAND${advice}`,
+			`-source: invalid value "${text}"; expected docker, compose=FILE, systemd[=PATTERN], dir=PATH or exec=COMMAND${advice}`,
 		);
 	}
 

@@ -278,7 +278,7 @@ test.each([
 
 test.each(["", "podman", "dir=", "compose"])('-source "%s" is refused', (text) => {
 	expect(() => parseSource(text)).toThrow(
-		`-source: "${text}" is not one of docker, compose=FILE, systemd[=PATTERN], dir=PATH or exec=COMMAND`,
+		`-source: invalid value "${text}"; expected docker, compose=FILE, systemd[=PATTERN], dir=PATH or exec=COMMAND`,
 	);
 });
 

@@ -16,11 +16,11 @@ export const unitProperties = ["Id", "ActiveState", "Environment"] as const;
 
 /**
  * Converts the active units in the output of `systemctl show --property=Id,ActiveState,Environment` to declarations of
- * containers on the host network.
+ * containers on the host network. `where` is the prefix for error messages.
  *
- * A unit is included only if it has a variable for a port (`SERVICE_8080_NAME`) or `SERVICE_REGISTER`. Units have no
- * ports of their own, so the ports are taken from the variable names. By default, a service is named after its unit, or
- * after the template if the unit is a template instance.
+ * systemd does not know a unit's ports, so they are taken from the names of variables such as `SERVICE_8080_NAME`. A
+ * unit is included only if it has such a variable, or sets `SERVICE_REGISTER`. By default, a service is named after its
+ * unit, or after the template if the unit is a template instance.
  */
 export function parseSystemdDeclarations(output: string, where: string): Declaration[] {
 	return parseUnits(output, where)
@@ -36,6 +36,7 @@ export function parseSystemdDeclarations(output: string, where: string): Declara
 			const expose = portsFromVariables(environment);
 			if (expose.length === 0 && !environment.some((each) => /^SERVICE_REGISTER=/.test(each))) return [];
 
+			// The image name is the default service name. For the template instance `web@8080`, that is `web`.
 			const image = name.replace(/@.*$/, "");
 			return [parseDeclaration(name, { image, environment, expose, network_mode: "host" }, `${where}: ${id}`)];
 		});
@@ -50,8 +51,8 @@ function portsFromVariables(environment: readonly string[]): string[] {
 }
 
 /**
- * Parses the output into units, which are separated by empty lines. Empty lines inside quoted values are not
- * separators; they come from versions of systemd that do not escape line breaks.
+ * Parses the output into units, which are separated by empty lines. Some versions of systemd do not escape line breaks,
+ * so a quoted value can span several lines, and an empty line inside it is not a separator.
  */
 function parseUnits(output: string, where: string): Unit[] {
 	const units: Unit[] = [];
@@ -88,8 +89,13 @@ function parseUnits(output: string, where: string): Unit[] {
 	return units;
 }
 
+/**
+ * Returns whether a line has an odd number of unescaped quotes, which means that it opens or closes a multi-line value.
+ */
 function hasOddQuotes(line: string): boolean {
-	return line.includes('"') && ((line.replace(/\\./gs, "").match(/"/g) ?? []).length & 1) === 1;
+	if (!line.includes('"')) return false;
+	const unescapedQuotes = line.replace(/\\./gs, "").match(/"/g) ?? [];
+	return unescapedQuotes.length % 2 === 1;
 }
 
 /**
@@ -102,6 +108,7 @@ function splitWords(text: string): string[] | undefined {
 	const words = (text.match(/"(?:[^"\\]|\\.)*"|\S+/gs) ?? []).map((word) =>
 		/^"(?:[^"\\]|\\.)*"$/s.test(word) ? decodeEscapes(word.slice(1, -1)) : word,
 	);
+	// Decoding replaces invalid UTF-8 with U+FFFD.
 	return words.some((word) => word.includes("\ufffd")) ? undefined : words;
 }
 

@@ -6,7 +6,11 @@ import { isAddressKey } from "../mapping/route-keys.ts";
 import type { ServiceSource } from "../mapping/service-source.ts";
 import type { Overview } from "../reconcile/types.ts";
 
-/** Tracks which Compose project each address and each internal name belongs to (docs/reference/names-inside.md). */
+/**
+ * Records the Compose project, service names and addresses of each local container. The balancer uses them to find out
+ * which container is calling an internal name such as `api.internal`, because each project has its own internal names
+ * (docs/reference/names-inside.md).
+ */
 export class Callers {
 	readonly #isBridged: (address: string) => boolean;
 	readonly #byId = new Map<string, Caller>();
@@ -16,26 +20,31 @@ export class Callers {
 	}
 
 	/**
-	 * Wraps a service source so that it records every container, and adds the project to services that have an internal
-	 * name.
+	 * Wraps the function that maps containers to services. The wrapper records every container, and adds the Compose
+	 * project to the Meta of services that have an internal name.
 	 */
 	recording(servicesOf: ServiceSource): ServiceSource {
 		return async (container, ...others) => {
 			const mapped = await servicesOf(container, ...others);
 			const caller = this.#toCaller(container, mapped.services);
+			// Delete first, so that the map stays in the order of the latest inspections.
 			this.#byId.delete(container.id);
 			this.#byId.set(container.id, caller);
 			return { ...mapped, services: mapped.services.map((service) => withProject(service, caller.project)) };
 		};
 	}
 
-	/** Forgets the containers that have exited, and returns the rest. */
+	/**
+	 * Forgets the containers that are no longer running, and returns the rest. The phase `kept` means that a container
+	 * has failed.
+	 */
 	among(containers: Overview["containers"]): readonly Caller[] {
 		const running = new Set(containers.flatMap(({ id, phase }) => (phase === "kept" ? [] : id)));
 		for (const id of this.#byId.keys()) if (!running.has(id)) this.#byId.delete(id);
 
 		const all = [...this.#byId.values()];
-		// If a container's exit was missed, two can have the same address. It belongs to the one that was inspected last.
+		// If a container's exit was missed, two containers can have the same address. Assign it to the one that was
+		// inspected last.
 		const owners = new Map(all.flatMap((caller) => caller.addresses.map((address) => [address, caller] as const)));
 		return all.map((caller) => ({
 			...caller,
@@ -45,11 +54,13 @@ export class Callers {
 
 	#toCaller({ name, labels, addresses, addresses6 }: Container, registered: readonly WantedService[]): Caller {
 		const { "com.docker.compose.project": project = "", "com.docker.compose.service": service = name } = labels;
+		// A container outside of Compose has no service name, so use its own name and the names of its registered services.
 		const services = project === "" ? [name, ...registered.map((each) => each.name)] : [service];
 		return {
 			name,
 			project: project.toLowerCase(),
 			services: services.map((each) => each.toLowerCase()),
+			// Keep only the addresses on this machine's bridge networks, together with their IPv6 counterparts.
 			addresses: Object.entries(addresses).flatMap(([network, address]) =>
 				this.#isBridged(address) ? [address, addresses6[network] ?? []].flat() : [],
 			),

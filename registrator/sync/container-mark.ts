@@ -5,8 +5,9 @@ import type { ServiceSource } from "../mapping/service-source.ts";
 import type { RegistryEntry } from "../reconcile/types.ts";
 
 /**
- * Marks each service as belonging to a container, so that agents and balancers wait for this registrator after they
- * start. Only a long-running registrator may do this.
+ * Wraps the function that maps containers to services, so that each service's Meta names its container. A container's
+ * address may change while an agent or balancer is down, so after they start, they wait for this registrator to confirm
+ * the marked services. Only a long-running registrator may set the mark, because nothing else would confirm them.
  */
 export function withContainerMark(servicesOf: ServiceSource, owner: string): ServiceSource {
 	return async (container, ...others) => {
@@ -16,7 +17,7 @@ export function withContainerMark(servicesOf: ServiceSource, owner: string): Ser
 			const meta = { ...service.meta, [containerKey]: `${owner}:${container.name}` };
 			if (Object.keys(meta).length <= pairsMax) return { ...service, meta };
 			warnings.push(
-				`service ${service.id} has no room for the Meta key ${containerKey}, so a restarted agent will use the service's previous address; remove one of its ${pairsMax} keys`,
+				`cannot add the Meta key ${containerKey} to service ${service.id}, so a restarted agent may use an outdated address for it; remove one of its ${pairsMax} Meta keys`,
 			);
 			return service;
 		});
@@ -26,8 +27,9 @@ export function withContainerMark(servicesOf: ServiceSource, owner: string): Ser
 }
 
 /**
- * Returns the container name of an entry that belongs to `owner`, or undefined for any other entry. The mark also
- * identifies entries whose ID was set with `SERVICE_ID`.
+ * Returns the container name of an entry that belongs to `owner`, or undefined for any other entry. The name comes from
+ * the entry's mark (`OWNER:CONTAINER`), which works even if the ID was set with `SERVICE_ID`. Without a mark, or with
+ * `compat`, it is parsed from the ID.
  */
 export function containerOfOwn(owner: string, { id, mark = "" }: RegistryEntry, compat: boolean): string | undefined {
 	const at = mark.lastIndexOf(":");

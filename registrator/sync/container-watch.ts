@@ -18,17 +18,21 @@ import { guarded } from "./guarded.ts";
 import { createInspections } from "./inspections.ts";
 
 /**
- * Delay between an event and the listing that catches lost events. Docker Engine 20.10 drops some events when many
- * containers exit together.
+ * Each event is followed by a listing after this delay, to catch events that were lost. Docker Engine 20.10 drops some
+ * events when many containers exit together.
  */
 const settleMs = 1_000;
 const pauseMsFirst = 250;
-/** Kept short, because containers may have swapped addresses by the time Docker is back. */
+/**
+ * The longest wait before reconnecting to Docker. It is short because containers may have swapped addresses during the
+ * outage, and their registrations are wrong until we reconnect.
+ */
 const pauseMsMax = 1_000;
 
 interface ContainerWatchOptions {
 	readonly docker: Docker;
 	readonly reconciler: Reconciler;
+	/** Maps an inspected container to its services. */
 	readonly servicesOf: ServiceSource;
 	readonly deregistration: DeregistrationPolicy;
 	readonly clock: Clock;
@@ -36,14 +40,18 @@ interface ContainerWatchOptions {
 	readonly status: SyncStatus;
 	/** Measures how long changes take. Absent if nothing reads the measurements. */
 	readonly times?: ContainerTimes;
+	/** Notified of events that can change the state that the registrator announces to the agent. */
 	readonly activity?: Activity;
-	/** Whether to follow the health of containers. */
+	/** Whether to inspect a container again when its health changes. */
 	readonly conditions: boolean;
-	/** Whether to reopen the event stream when it ends. */
+	/**
+	 * Whether to correct missed or outdated information, by reopening the event stream and repeating listings and
+	 * inspections. If false, only events are followed, as in the original registrator.
+	 */
 	readonly repair: boolean;
 	/** Called when the reconciler has new information. */
 	readonly onNews: () => void;
-	/** Called when a listing after (re)connecting and its inspections are complete. */
+	/** Called after each connection to Docker, once its containers have been listed and inspected. */
 	readonly onListed: () => void;
 	/** Called after each listing with the names of all containers, including stopped ones. */
 	readonly onExisting?: ((names: readonly string[]) => void) | undefined;
@@ -51,7 +59,7 @@ interface ContainerWatchOptions {
 	readonly onFatal: (error: unknown) => void;
 }
 
-/** Passes information from Docker to the reconciler. */
+/** Follows Docker's events, lists and inspects its containers, and passes the results to the reconciler. */
 interface ContainerWatch {
 	/**
 	 * Follows Docker until `signal` is aborted. With `repair`, it reconnects whenever the stream ends. Otherwise it fails
@@ -66,14 +74,18 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 	const { docker, reconciler, clock, logger, repair, conditions, status } = options;
 	/** Logs a message only when it changes. The subject is a container ID, or `stream` for the event stream. */
 	const news = createDeduplicatedLog(logger);
-	/** Ends the current event stream. */
+	/** Ends the current event stream, so that it is reopened. Undefined without `repair`, and while no stream is open. */
 	let endStream: ((reason: unknown) => void) | undefined;
 
+	// A container's services can depend on other containers: on the balancers' networks, on its neighbours' Traefik
+	// labels, and on a container whose network it shares.
 	let balancers: readonly Balancer[] = [];
 	const neighbourhood = new Neighbourhood();
 	const sharedNetworks = new SharedNetworks();
+
 	if (repair) status.crashLoops = new CrashLoops(clock);
-	// Without `activity`, as with -once, the registrator announces nothing, so crashes are not tracked.
+	// Crashes appear only in the announcement to the agent. Without `activity` (as with -once) there is no announcement,
+	// so they are not tracked.
 	if (repair && options.activity !== undefined) status.crashes = new Crashes();
 
 	const inspections = createInspections({
@@ -93,8 +105,8 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 	};
 
 	/**
-	 * Records the load balancers in a listing. If they or their networks have changed, returns the containers to
-	 * reinspect.
+	 * Records the load balancers in a listing. If they or their networks have changed, returns all containers for
+	 * reinspection, because their services must be reachable from the balancers.
 	 */
 	const updateBalancers = (listing: readonly DockerListing[]): readonly string[] => {
 		const before = balancers;
@@ -116,14 +128,15 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 		guarded(logger, `event ${event.kind} of container ${event.containerName}`, () => handleEvent(event));
 
 	const handleEvent = (event: DockerEvent) => {
+		// A change of resource limits or restart policy does not affect services.
 		if (event.kind === "update") return;
 		options.activity?.notify();
 		if (repair) listSoon();
 
 		const { kind, containerId, timeMs } = event;
 		if (kind === "network") {
-			// This event also precedes `die`. With `on-success`, the exit code decides whether the services stay, so wait for
-			// it.
+			// The container was disconnected from a network, which also happens just before it exits. With `on-success`, an
+			// inspection could then remove services that the exit code says to keep, so wait for the `die` event instead.
 			if (options.deregistration === "always") inspectAgain([containerId]);
 			inspectAgain(sharedNetworks.dependents(containerId));
 			return;
@@ -155,7 +168,8 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 				return;
 			}
 			case "destroy":
-				// The original registrator ignores this event, so the services of a failed container remain forever.
+				// Without `repair`, behave like the original registrator, which ignores this event and leaves a failed
+				// container's services registered forever.
 				if (repair) reconciler.destroyed(containerId);
 				sharedNetworks.forget(containerId);
 				status.crashLoops?.forget(containerId);
@@ -166,6 +180,7 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 		options.onNews();
 	};
 
+	// Lists the containers that can have services, and checks the exited ones for crashes.
 	const listDocker = async () => {
 		try {
 			const keepsFailed = repair && options.deregistration === "on-success";
@@ -181,7 +196,7 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 			return all.filter(({ running }) => running || keepsFailed);
 		} catch (error) {
 			status.dockerProblem = errorMessage(error);
-			// An unresponsive engine probably sends no events either, even if its stream is still open.
+			// An unresponsive engine probably sends no events either, even if its stream is still open, so reconnect.
 			if (errorCode(error) === "DOCKER_UNREACHABLE") endStream?.(error);
 			throw error;
 		}
@@ -189,10 +204,13 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 
 	const list = async ({ missedEvents }: { readonly missedEvents: boolean }) => {
 		const generation = reconciler.listingBegins();
-		const ended = new Set(neighbourhood.ids());
+
+		// Forget the neighbours that have stopped. Their IDs are read first, so that containers that start during the
+		// listing are not affected.
+		const stopped = new Set(neighbourhood.ids());
 		const listing = await listDocker();
-		for (const { id, running } of listing) if (running) ended.delete(id);
-		neighbourhood.forget(ended);
+		for (const { id, running } of listing) if (running) stopped.delete(id);
+		neighbourhood.forget(stopped);
 
 		const listed = listing.flatMap((container) => listedContainer(container, options.deregistration));
 		const necessary = reconciler.dockerListed(generation, listed, { missedEvents });
@@ -200,17 +218,19 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 		if (status.dockerConnected) status.dockerProblem = undefined;
 		options.onNews();
 
-		const sharing = repair ? sharedNetworks.outdated(listing) : [];
-		const reinspections = [...inspections.takeUnfinished(), ...sharing, ...updateBalancers(listing)].flatMap(
-			(id) => reconciler.changed(id) ?? [],
-		);
+		// Also inspect the containers whose last result was incomplete, or depends on a container that has changed.
+		const networkSharers = repair ? sharedNetworks.outdated(listing) : [];
+		const staleIds = [...inspections.takeUnfinished(), ...networkSharers, ...updateBalancers(listing)];
+		const reinspections = staleIds.flatMap((id) => reconciler.changed(id) ?? []);
 		await Promise.all([...necessary, ...reinspections].map(inspections.add));
 
+		// Those inspections may have changed Traefik labels that other containers refer to.
 		const outdated = neighbourhood.outdated().flatMap((id) => reconciler.changed(id) ?? []);
 		if (outdated.length > 0) await Promise.all(outdated.map(inspections.add));
 		status.dockerListed = true;
 	};
 
+	// Opens one event stream, and lists the containers as soon as it is open. Resolves when the stream ends.
 	const follow = async (signal: AbortSignal, onOpen: () => void) => {
 		// A failed listing also ends the stream, so that both are retried together.
 		const abortOnFailure = new AbortController();
@@ -264,6 +284,10 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 	};
 }
 
+/**
+ * Converts a container from Docker's listing for the reconciler. Returns an empty array if it has exited and does not
+ * keep its services.
+ */
 function listedContainer(listing: DockerListing, policy: DeregistrationPolicy): ListedContainer[] {
 	const { id, name, running, exitCode, digest } = listing;
 	if (running) return [{ id, name, digest, state: "running" }];

@@ -17,13 +17,16 @@ import { guarded } from "./guarded.ts";
 /** Maximum number of concurrent inspections. Others wait in a queue, which holds at most one per container. */
 const inspectionsMax = 8;
 
-/** Reads containers from Docker, and passes their services to the reconciler. */
+/** Inspects containers through Docker's API, maps them to services, and passes the services to the reconciler. */
 export interface Inspections {
 	/** Queues an inspection. Resolves when this inspection, or a newer one that replaced it, is complete. */
 	add(inspection: Inspection): Promise<void>;
 	/** Inspects these exited containers one at a time, to find out how they exited. */
 	addEnded(containerIds: readonly string[]): Promise<void>;
-	/** Returns and clears the list of containers whose tags are incomplete, so that they can be inspected again. */
+	/**
+	 * Returns and clears the list of containers whose last inspection gave an incomplete result (for example, because
+	 * their tags could not be fetched), so that they can be inspected again.
+	 */
 	takeUnfinished(): readonly string[];
 }
 
@@ -33,11 +36,13 @@ export function createInspections(options: {
 	readonly servicesOf: ServiceSource;
 	/** Returns the load balancers found by the last listing. */
 	readonly balancers: () => readonly Balancer[];
+	/** Lets a container's Traefik labels refer to other containers on this host. */
 	readonly neighbourhood: Neighbourhood;
+	/** Tracks the containers that use another container's network. */
 	readonly sharedNetworks: SharedNetworks;
 	readonly crashLoops: CrashLoops | undefined;
 	readonly crashes: Crashes | undefined;
-	/** Receives log messages. Their subject is the container ID. */
+	/** Receives each container's warnings, with the container ID as their subject. */
 	readonly news: DeduplicatedLog;
 	/** Measures how long changes take. Absent if nothing reads the measurements. */
 	readonly times?: ContainerTimes;
@@ -61,6 +66,7 @@ export function createInspections(options: {
 			const container = await fetchContainer(docker, containerId);
 			if (container === undefined || container.running) return;
 
+			// An exited container has lost its addresses and ports, so use placeholders to find out which services it had.
 			const presumed = await options.servicesOf(withPlaceholders(container), undefined);
 			options.crashes?.ended(container, listInstances(presumed));
 		} catch (error) {
@@ -77,7 +83,7 @@ export function createInspections(options: {
 			const container = await fetchContainer(docker, containerId);
 			if (!container?.running) {
 				reconciler.inspected(inspection, undefined);
-				// A container that crashes on startup is never seen running.
+				// A container that crashes on startup is never seen running, so its restarts must be counted here.
 				if (container !== undefined && options.crashLoops !== undefined && restartState(container).restarts > 0)
 					countRestarts(container, await options.servicesOf(withPlaceholders(container), undefined));
 				return;
@@ -102,6 +108,7 @@ export function createInspections(options: {
 			);
 			reconciler.inspected(inspection, { name, startedAtMs, stopSignal: signalNumber(stopSignal), services });
 		} catch (error) {
+			// With -compat, a failing -tags template is fatal, as it is in the original registrator.
 			if (errorCode(error) === "TAGS_FAILED") {
 				options.onFatal(error);
 				return;
@@ -113,7 +120,7 @@ export function createInspections(options: {
 	};
 
 	const describeFailure = (containerId: string, error: unknown): string => {
-		// These messages already contain the file and the service.
+		// Errors from sources other than Docker already name the file and the service.
 		if (errorCode(error)?.startsWith("SOURCE_") === true) return errorMessage(error);
 		const known = reconciler.overview().containers.find(({ id }) => id === containerId);
 		return `container ${known?.name || containerId.slice(0, 12)}: ${errorMessage(error)}`;

@@ -7,10 +7,15 @@ import { isAddressKey } from "../mapping/route-keys.ts";
 import type { ServiceSource } from "../mapping/service-source.ts";
 
 /**
- * Docker takes the default route from the network whose name sorts first, and moving the route resets open connections.
+ * The network that the balancer's container starts on. Docker takes the default route from the network whose name sorts
+ * first, and changing that route resets open connections. This name sorts before the usual ones, so that joining
+ * another network does not change the route.
  */
 const homeNetwork = "0-disco";
-/** Marks the network connections that we make, so that a later run can remove them without touching the user's. */
+/**
+ * The network alias that we set on each connection that we make, so that a later run can remove our connections without
+ * touching the user's.
+ */
 const joinedAlias = "disco-joined";
 
 /**
@@ -22,7 +27,7 @@ export class JoinedNetworks {
 	readonly #logger: Logger;
 	readonly #balancerId: string;
 	readonly #changes = new InOrder();
-	/** The networks that each routed container needs. */
+	/** The networks that the balancer must join to reach each routed container, by container ID. */
 	readonly #wanted = new Map<string, readonly string[]>();
 	#isClosed = false;
 
@@ -55,12 +60,15 @@ export class JoinedNetworks {
 	get docker(): Docker {
 		const docker = this.#docker;
 		const forget = (ids: readonly string[]) => {
-			if (ids.filter((id) => this.#wanted.delete(id)).length > 0) void this.#update();
+			const removed = ids.filter((id) => this.#wanted.delete(id));
+			if (removed.length > 0) void this.#update();
 		};
 
 		return {
 			...docker,
 			list: async (options) => {
+				// A listing catches exits whose events were missed. Containers that are added during the listing may be missing
+				// from it, so only those known before it are checked.
 				const before = [...this.#wanted.keys()];
 				const listing = await docker.list(options);
 				forget(before.filter((id) => !listing.some((each) => each.id === id && each.running)));
@@ -77,9 +85,14 @@ export class JoinedNetworks {
 		};
 	}
 
-	/** Wraps a service source so that the balancer joins a container's network before its routes are registered. */
+	/**
+	 * Wraps the function that maps containers to services, so that the balancer joins a container's network before its
+	 * routes are registered.
+	 */
 	joining(servicesOf: ServiceSource): ServiceSource {
 		return async (container, peer, balancers, neighbourhood) => {
+			// Map without balancers first, because a routed container does not have to be on a network that they have already
+			// joined.
 			const mapped = await servicesOf(container, peer, [], neighbourhood);
 			const routed = mapped.services.filter(({ meta }) => Object.keys(meta).some(isAddressKey));
 			if (routed.length === 0 || !container.running) return servicesOf(container, peer, balancers, neighbourhood);
@@ -90,6 +103,7 @@ export class JoinedNetworks {
 			this.#wanted.set(container.id, networks);
 			const failures = await this.#update();
 
+			// Marking the result as incomplete makes the next listing inspect the container again, which retries the join.
 			const warnings = networks.flatMap((network) => failures.get(network) ?? []);
 			return warnings.length === 0
 				? mapped
@@ -104,7 +118,8 @@ export class JoinedNetworks {
 	}
 
 	/**
-	 * Joins the wanted networks and leaves the rest. Returns an error message for each network that could not be joined.
+	 * Joins the required networks and leaves the others that we joined. Returns an error message for each network that
+	 * could not be joined.
 	 */
 	#update(): Promise<ReadonlyMap<string, string>> {
 		return this.#changes.run(async () => {

@@ -27,9 +27,9 @@ export async function runOnce(options: SyncOptions, signal: AbortSignal): Promis
 
 /** The changes that `-once` would make. */
 export interface Difference {
-	/** The changes, sorted by id. */
+	/** One line per change, sorted by service ID. A line begins with `+` (add), `~` (update) or `-` (remove). */
 	readonly lines: readonly string[];
-	/** Number of containers about which Docker did not return enough information. */
+	/** The number of containers that could not be inspected, so that their services are unknown. */
 	readonly undecided: number;
 }
 
@@ -43,6 +43,7 @@ export async function computeDifference(options: SyncOptions, signal: AbortSigna
 	reconciler.registryListed(generation, entries);
 	const present = new Set(entries.map(({ key }) => key));
 
+	// Leave out condition updates, and registrations that would rewrite an identical entry.
 	const changes = reconciler
 		.plan(Number.POSITIVE_INFINITY)
 		.filter((change) => change.kind === "deregister" || (change.kind === "register" && !change.again));
@@ -55,8 +56,11 @@ export async function computeDifference(options: SyncOptions, signal: AbortSigna
 function formatChange(change: Operation, present: boolean): string {
 	const { id, name } = change.entry;
 	if (change.kind !== "register") return `- ${id} ${name}`;
+
 	const { address, port, tags } = change.service;
-	return `${present ? "~" : "+"} ${id} ${name} ${address}:${port}${tags.length === 0 ? "" : ` [${tags.join(", ")}]`}`;
+	const sign = present ? "~" : "+";
+	const tagList = tags.length === 0 ? "" : ` [${tags.join(", ")}]`;
+	return `${sign} ${id} ${name} ${address}:${port}${tagList}`;
 }
 
 /** Lists and inspects all containers, and returns a reconciler that holds the results. */
@@ -64,9 +68,10 @@ async function loadDockerState(options: SyncOptions): Promise<Reconciler> {
 	const { backend, owner, docker, logger } = options;
 	await docker.ping();
 
+	const compat = false;
 	const reconciler = createReconciler({
 		entryOf: backend.entryOf,
-		ownContainerName: (entry) => containerOfOwn(owner, entry, false),
+		ownContainerName: (entry) => containerOfOwn(owner, entry, compat),
 		repair: true,
 		conditions: backend.conditions !== undefined,
 	});

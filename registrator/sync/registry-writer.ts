@@ -12,7 +12,10 @@ import { guarded } from "./guarded.ts";
 /** Maximum number of concurrent writes. */
 const operationsMax = 16;
 const pauseMsFirst = 250;
-/** Kept short, because a restarted agent does not use its containers until they are registered again. */
+/**
+ * The longest wait between attempts to reach the registry. It is short because a restarted agent does not serve a
+ * container's services until they are registered again.
+ */
 const pauseMsMax = 1_000;
 
 /** The log wording and the counter for each kind of operation. */
@@ -28,7 +31,7 @@ interface RegistryWriterOptions {
 	readonly status: SyncStatus;
 	/** Measures how long changes take. Absent if nothing reads the measurements. */
 	readonly times?: ContainerTimes;
-	/** Whether this is a dry run (`-dry`). The backend does not write, so log lines say "would be". */
+	/** Whether this is a dry run (`-dry`). The backend then does not write, so log lines begin with "would be". */
 	readonly dry: boolean;
 	/** Whether to keep probing an unreachable registry until it responds. */
 	readonly repair: boolean;
@@ -39,11 +42,14 @@ export interface RegistryWriter {
 	/** Starts the planned operations without waiting for them. Call it after any change. */
 	wake(): void;
 	/**
-	 * Compares the state with the registry and corrects the differences. Failures are logged, and the next call tries
-	 * again.
+	 * Lists the registry, and starts the writes that correct any differences from Docker. Failures are logged, and the
+	 * next call tries again.
 	 */
 	reconcile(): Promise<void>;
-	/** Only compares; `wake` then corrects the differences. Fails with the errors of the backend. */
+	/**
+	 * Lists the registry and passes the result to the reconciler, but starts no writes; call `wake` for that. Fails with
+	 * the errors of the backend.
+	 */
 	compare(): Promise<void>;
 	/** Resolves when no operation is planned or in progress, or when the registry is unreachable. */
 	idle(): Promise<void>;
@@ -53,10 +59,14 @@ export interface RegistryWriter {
 
 export function createRegistryWriter(options: RegistryWriterOptions): RegistryWriter {
 	const { backend, reconciler, clock, logger, repair, status, dry } = options;
+	/** Logs each error once. The subject is a service ID, or "" for listings of the registry. */
 	const news = createDeduplicatedLog(logger);
 	let inProgress = 0;
 	let closed = false;
-	/** Set while the registry is unreachable. Nothing is written until a probe succeeds. */
+	/**
+	 * The timer for the next attempt to reach the registry. It is set while the registry is unreachable, and nothing is
+	 * written during that time.
+	 */
 	let probe: Timer | undefined;
 	let waiting: (() => void)[] = [];
 
@@ -84,6 +94,7 @@ export function createRegistryWriter(options: RegistryWriterOptions): RegistryWr
 	const attempt = async (operation: Operation): Promise<Outcome> => {
 		const { id, name } = operation.entry;
 		const message = `${dry ? "would be " : ""}${successMessages[operation.kind]}`;
+		// A write that repeats what the registry already has is not timed, and is logged only at debug level.
 		const isRepeated = operation.kind !== "deregister" && operation.again;
 		const recordWriteTime = isRepeated
 			? undefined
@@ -146,8 +157,8 @@ export function createRegistryWriter(options: RegistryWriterOptions): RegistryWr
 	};
 
 	/**
-	 * Returns whether the registry is reachable again. It also lists the registry before any write, because the registry
-	 * may have lost its data (an agent in development mode does, for example).
+	 * Returns whether the registry is reachable again. If so, it also lists the registry before writes resume, because
+	 * the registry may have lost its data (as an agent in development mode does when it restarts).
 	 */
 	const tryReconnect = async (): Promise<boolean> => {
 		try {
@@ -165,6 +176,7 @@ export function createRegistryWriter(options: RegistryWriterOptions): RegistryWr
 		const [entries, draining] = await Promise.all([backend.list(), backend.conditions?.draining()]);
 		status.counts.registryListings++;
 
+		// The reconciler returns the entries that keep coming back after we remove them.
 		for (const { id, name } of reconciler.registryListed(generation, entries, draining)) {
 			logger.warn(
 				"another registrator has the same owner name and keeps re-registering this service; give each registrator a unique name with -owner",
@@ -174,6 +186,8 @@ export function createRegistryWriter(options: RegistryWriterOptions): RegistryWr
 				},
 			);
 		}
+
+		// Retry rejected writes after each listing, in case the cause has been fixed.
 		reconciler.forgetRefusals();
 	};
 

@@ -25,13 +25,16 @@ export interface Embedding {
 	readonly registryReady: Promise<void>;
 	/** Called whenever the services may have changed, before the registry is written. */
 	readonly onChange: (known: Pick<Reconciler, "wanted" | "overview">) => void;
-	/** Restarts the whole container. */
+	/** Restarts the container in which the embedding program runs. */
 	readonly selfRestart?: SelfRestart;
 	/** Whether balancers can reach unpublished ports over the mTLS link. */
 	readonly hasLink?: boolean;
 	/** Returns whether an address is on one of this machine's bridge networks, where the local balancer can reach it. */
 	readonly isBridged?: (address: string) => boolean;
-	/** Wraps the service source, so that the embedding program can add its own data to services. */
+	/**
+	 * Wraps the function that maps containers to services, so that the embedding program can add its own data to the
+	 * services.
+	 */
 	readonly adapt?: (servicesOf: ServiceSource) => ServiceSource;
 	/** Called when all containers of a listing have been inspected. */
 	readonly onListed?: () => void;
@@ -44,8 +47,9 @@ export interface SyncOptions {
 	readonly backend: Backend;
 	readonly clock: Clock;
 	readonly logger: Logger;
+	/** Maps an inspected container to its services. */
 	readonly servicesOf: ServiceSource;
-	/** The first part of our service IDs. */
+	/** The owner name, which is the first part of our service IDs. */
 	readonly owner: string;
 	readonly deregistration: DeregistrationPolicy;
 	/** Interval at which all services are registered again; 0 means never. */
@@ -58,8 +62,8 @@ export interface SyncOptions {
 	 */
 	readonly reconcileMs: number;
 	/**
-	 * Implements the original registrator's `-cleanup`: removes dangling entries at startup and on each resync. If
-	 * `reconcileMs` is set, they are always removed.
+	 * Implements the original registrator's `-cleanup`: at startup and on each resync, removes our entries that match no
+	 * container's service. If `reconcileMs` is set, such entries are removed regardless of this option.
 	 */
 	readonly cleanup: boolean;
 	readonly retry: {
@@ -68,15 +72,15 @@ export interface SyncOptions {
 		readonly intervalMs: number;
 	};
 	/**
-	 * Whether to wait for a source that is unreadable at startup instead of failing. Other hosts can continue meanwhile,
-	 * and a broken file can be fixed.
+	 * Whether to wait for a container source that is unreadable at startup instead of failing. Other sources keep syncing
+	 * in the meantime, and a broken file can be fixed.
 	 */
 	readonly waitsForDocker: boolean;
 	readonly embedding?: Embedding | undefined;
 	readonly status: SyncStatus;
 	/** Measures how long changes take. Absent if nothing reads the measurements. */
 	readonly times?: ContainerTimes;
-	/** Notified of events that can change the announced state. */
+	/** Notified of events that can change the state that the registrator announces to the agent. */
 	readonly activity?: Activity;
 	/** Whether writes are only logged. If set, `backend` must not write either. */
 	readonly dry: boolean;
@@ -84,12 +88,17 @@ export interface SyncOptions {
 	readonly onRunning?: (overview: () => Overview) => void;
 }
 
-/** Interval at which container health is rewritten, because its checks expire after ten minutes. */
+/**
+ * Interval at which container health is written again, because the registry's checks expire after ten minutes without
+ * an update.
+ */
 const conditionsMs = 60_000;
 /** A container that is still running this long after its drain time has evidently ignored its stop signal. */
 const overdueMs = 60_000;
 
-/** Minimum time between two of the long-running requests that detect when the registry goes down. */
+/**
+ * Minimum pause between the long-running requests with which `watchRegistry` detects that the registry has gone down.
+ */
 const watchPauseMs = 1_000;
 
 /** How long to wait for operations in progress when shutting down. */
@@ -103,18 +112,23 @@ const closeMsMax = 2_000;
  */
 export async function runSync(options: SyncOptions, signal: AbortSignal): Promise<void> {
 	const { backend, clock, logger, embedding } = options;
+	// With `repair`, every difference from Docker is corrected. Without it, only events are followed, as in the original
+	// registrator.
 	const repair = options.reconcileMs > 0;
 
-	// If both are set, the container watch waits for Docker instead, so that the agent learns about the problem
-	// meanwhile.
+	// With both `repair` and `waitsForDocker`, skip this wait. The container watch then retries the connection, so that
+	// the problem can be reported to the agent in the meantime.
 	if (!(repair && options.waitsForDocker)) await reachDocker(options, signal);
+	// An embedded registrator reaches the registry later, in `startWriting`.
 	if (embedding === undefined) await reachRegistry(options, signal);
 	if (signal.aborted) return;
 
+	// A condition is the draining state and the health of a service, which not every registry supports.
 	const conditions = repair && backend.conditions !== undefined;
+	const compat = !repair;
 	const reconciler = createReconciler({
 		entryOf: backend.entryOf,
-		ownContainerName: (entry) => containerOfOwn(options.owner, entry, !repair),
+		ownContainerName: (entry) => containerOfOwn(options.owner, entry, compat),
 		repair,
 		conditions,
 	});
@@ -158,8 +172,10 @@ export async function runSync(options: SyncOptions, signal: AbortSignal): Promis
 	const startWriting = async () => {
 		if (embedding !== undefined) await embedding.registryReady.then(() => reachRegistry(options, stopSignal));
 		if (stopSignal.aborted) return;
+
 		options.status.registryReachable = true;
 		writer = createRegistryWriter({ ...options, reconciler, repair });
+		// An embedded registrator may have listed the containers before the writer existed, so catch up now.
 		if (embedding !== undefined) await compare();
 		if (repair) await watchRegistry(options, reconciler, compare, stopSignal);
 	};
@@ -204,6 +220,7 @@ export async function runSync(options: SyncOptions, signal: AbortSignal): Promis
 	} finally {
 		stop.abort();
 		writer?.close();
+		// Wait for the loops and the writes in progress, but not longer than `closeMsMax`.
 		const closed = new AbortController();
 		await Promise.race([Promise.all([...loops, writer?.idle()]), pause(closeMsMax, clock, closed.signal)]);
 		closed.abort();
@@ -213,8 +230,8 @@ export async function runSync(options: SyncOptions, signal: AbortSignal): Promis
 }
 
 /**
- * Keeps a request open to the registry, and runs a comparison whenever it ends. This detects a restarted agent, which
- * waits for the services to be registered again.
+ * Keeps a request open to the registry, and compares the registry with Docker whenever that request ends. This quickly
+ * detects a restarted agent, which does not serve the containers' services until they are registered again.
  */
 async function watchRegistry(
 	{ backend, clock, logger, status, activity }: SyncOptions,

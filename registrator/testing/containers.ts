@@ -36,6 +36,12 @@ export function inspectResponse(draft: ContainerDraft = {}): unknown {
 	]);
 	const exposed = draft.exposed ?? Object.keys(draft.published ?? {});
 	const networkMode = draft.networkMode ?? "default";
+	const hasOwnNetwork = !/^(host|none|container:.*)$/.test(networkMode);
+	const defaultAddresses: Readonly<Record<string, string>> = networkMode === "default" ? { bridge: "172.17.0.2" } : {};
+	const networks = Object.entries(draft.addresses ?? defaultAddresses).map(([network, address]) => [
+		network,
+		{ IPAddress: address, GlobalIPv6Address: draft.addresses6?.[network] ?? "" },
+	]);
 
 	return {
 		Id: draft.id ?? "0123456789abcdef".repeat(4),
@@ -59,18 +65,9 @@ export function inspectResponse(draft: ContainerDraft = {}): unknown {
 		HostConfig: { NetworkMode: networkMode },
 		NetworkSettings: {
 			IPAddress: networkMode === "default" ? "172.17.0.2" : "",
-			// Engines list ports only for containers that have their own network.
-			Ports: /^(host|none|container:.*)$/.test(networkMode)
-				? {}
-				: Object.fromEntries([...exposed.map((port) => [port, null]), ...published]),
-			Networks: Object.fromEntries(
-				Object.entries(draft.addresses ?? (networkMode === "default" ? { bridge: "172.17.0.2" } : {})).map(
-					([network, address]) => [
-						network,
-						{ IPAddress: address, GlobalIPv6Address: draft.addresses6?.[network] ?? "" },
-					],
-				),
-			),
+			// Docker lists ports only for containers that have their own network.
+			Ports: hasOwnNetwork ? Object.fromEntries([...exposed.map((port) => [port, null]), ...published]) : {},
+			Networks: Object.fromEntries(networks),
 		},
 	};
 }

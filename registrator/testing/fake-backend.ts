@@ -6,9 +6,15 @@ import type { RegistryEntry } from "../reconcile/types.ts";
 /** An in-memory registry that can be unreachable, reject writes, or hang. */
 interface FakeBackend extends Backend {
 	readonly entries: Map<string, RegistryEntry>;
-	/** How the registry behaves. `away` means unreachable, and with `hanging`, writes never complete. */
+	/**
+	 * How the registry behaves: `up` works normally, `away` is unreachable, `refusing` rejects all writes, and `hanging`
+	 * never completes a write.
+	 */
 	mode: "up" | "away" | "refusing" | "hanging";
-	/** All writes: `+id@port`, `-id`, and for conditions `id drains`, `id drains no more`, `id passing`. */
+	/**
+	 * A log of all attempted writes: `+ID@PORT` for a registration, `-ID` for a removal, `ID drains` and
+	 * `ID drains no more` for the start and end of a drain, and `ID STATUS` for a health update.
+	 */
 	readonly writes: readonly string[];
 	/** IDs of the services that are in maintenance because they are draining. */
 	readonly drained: Set<string>;

@@ -16,8 +16,9 @@ interface FakeDocker extends Docker {
 	): void;
 	/** Disconnects a container from all its networks. */
 	leaveNetworks(name: string): void;
-	/** Sends a signal, which has no effect on the container. */
+	/** Emits the event for a signal. The container keeps running. */
 	signal(name: string, signal: number): void;
+	// Sets the status of a container's HEALTHCHECK.
 	health(name: string, health: string, options?: { readonly silent?: boolean }): void;
 	die(name: string, options?: { readonly exitCode?: number; readonly silent?: boolean }): void;
 	/** Ends the event stream. */
@@ -39,7 +40,8 @@ export function fakeDocker(): FakeDocker {
 	const containers = new Map<string, FakeContainer>();
 	let listener: ((event: DockerEvent) => void) | undefined;
 	let end = () => {};
-	// This must be later than the start times from `inspectResponse`.
+	// The time of the last event. It must be later than the start times from `inspectResponse`, or the reconciler would
+	// ignore events as belonging to an earlier run.
 	let timeMs = Date.UTC(2026, 10, 21, 15);
 	let streamsOpened = 0;
 

@@ -11,18 +11,19 @@ interface Recorded {
 }
 
 /**
- * Two containers, serialized with the engine's own types: `dns` publishes port 53 over TCP, UDP and SCTP, and `api` has
- * port 80 on the network `front`.
+ * Sample API responses for two containers, serialized with Docker Engine's own types. `dns` publishes port 53 over TCP,
+ * UDP and SCTP, and `api` has port 80 on the network `front`.
  */
 const recorded = JSON.parse(readFileSync(new URL("./engine-1.52.json", import.meta.url), "utf8")) as Recorded;
 
-/** A simulated engine that serves API version 1.52 over a real socket. */
+/** A simulated Docker Engine that serves API version 1.52 over a real socket. */
 interface RecordedEngine {
 	readonly socketPath: string;
 	/** While true, the engine accepts connections but never responds. */
 	hanging: boolean;
 	/** Sends a line to all clients that follow events. */
 	emit(line: string): void;
+	/** A sample event, which tests can modify and pass to `emit`. */
 	readonly event: Recorded["event"];
 	close(): Promise<void>;
 }

@@ -43,8 +43,8 @@ const helpGroups: FlagGroups<typeof balancerFlags> = {
 };
 
 /**
- * Options whose environment variables begin with `DISCO_BALANCER_`, because the shorter name could refer to the agent
- * or the container.
+ * Options whose environment variables begin with `DISCO_BALANCER_` instead of `DISCO_`, because a name such as
+ * `DISCO_DATA_DIR` could also refer to the agent or the container.
  */
 const ambiguousFlags = new Set([
 	"data-dir",
@@ -93,9 +93,10 @@ export async function balancerCommand(
 	if (rest.length > 0)
 		throw new DiscoError("FLAG_ARGUMENT", `extra argument "${rest[0]}"; options are written as -name value`);
 
+	// Flags on the command line take precedence over environment variables.
 	const values = { ...parseFlags(flagsFromVariables(variables), balancerFlags).values, ...given };
-	const keys = routesKeys(values);
-	const config = validateSettings(keys);
+	const routesBlock = routesKeys(values);
+	const config = validateSettings(routesBlock);
 	const { kind, partialsFolder } = config;
 	const builtIn = builtIns[kind];
 
@@ -105,13 +106,16 @@ export async function balancerCommand(
 	const source = resolve(values.source ?? templatePath);
 	const file = resolve(values.destination ?? join(files.paths.run, builtIn.file));
 
+	// Generate the configuration for disco-template.
 	const program = values.program ?? findProgram(kind);
 	const blocks = builtIn.blocks({ program, file, master: files.paths.master });
 	const partials = partialsFolder === undefined ? undefined : [join(partialsFolder, "*.tpl")];
+	// The built-in template for `-by-name` relies on the `haproxy` block to change servers without a reload.
+	const needsHaproxyBlock = config.byName && !values.source;
 	const text = [
-		hclBlock("routes", { ...keys, program, config: file }),
+		hclBlock("routes", { ...routesBlock, program, config: file }),
 		hclBlock("template", { source, destination: file, perms: "0600", partials, ...blocks.template }),
-		...(config.byName && !values.source ? [hclBlock("haproxy", { socket: files.paths.socket, config: file })] : []),
+		...(needsHaproxyBlock ? [hclBlock("haproxy", { socket: files.paths.socket, config: file })] : []),
 		hclBlock("exec", blocks.exec),
 		partials === undefined ? "" : "watch_templates = true\n",
 	].join("\n");
@@ -133,12 +137,17 @@ export async function balancerCommand(
 		return 0;
 	}
 
+	// Pass the flags that belong to disco-template itself, such as -consul-addr, on to it.
 	const forwardedFlags = inOrder
 		.filter(({ name }) => !Object.hasOwn(balancerFlags, name))
 		.map(({ name, alias = name, text }) => `-${alias}=${text}`);
 	return render(["-config", configPath, ...forwardedFlags]);
 }
 
+/**
+ * Converts environment variables to flags, such as `DISCO_ACME_EMAIL` to `-acme-email`. `-eject` cannot be set this
+ * way.
+ */
 function flagsFromVariables(variables: Dependencies["variables"]): readonly string[] {
 	return Object.keys(balancerFlags).flatMap((name) => {
 		const prefix = ambiguousFlags.has(name) ? "DISCO_BALANCER_" : "DISCO_";
@@ -147,7 +156,9 @@ function flagsFromVariables(variables: Dependencies["variables"]): readonly stri
 	});
 }
 
-/** Returns the keys of the `routes` block, with the defaults that depend on this machine. */
+/**
+ * Converts flag values to the settings of the `routes` block, and fills in the defaults that depend on this machine.
+ */
 function routesKeys(values: Readonly<Record<string, unknown>>): RoutesLayer {
 	const isRoot = process.getuid?.() === 0;
 	const users = values["kind"] === "nginx" ? ["nginx", "www-data"] : ["haproxy"];
@@ -160,6 +171,7 @@ function routesKeys(values: Readonly<Record<string, unknown>>): RoutesLayer {
 	return Object.fromEntries(
 		Object.entries(routeSettings).map(([name, { placeholder }]) => {
 			const value = values[name] ?? defaults[name];
+			// A flag that can be repeated also accepts several values, separated by commas or spaces.
 			if (Array.isArray(value)) return [name, value.join(",").match(/[^\s,]+/g) ?? []];
 			const isPath = typeof value === "string" && (placeholder === "path" || placeholder === "dir");
 			return [name, isPath ? resolve(value) : value];
@@ -170,21 +182,26 @@ function routesKeys(values: Readonly<Record<string, unknown>>): RoutesLayer {
 /** Validates the settings. Error: `FLAG_VALUE_INVALID`, which names the option instead of its configuration key. */
 function validateSettings(settings: RoutesLayer): RoutesConfig {
 	try {
+		// `config` (the path of the rendered file) is required, but it is not known yet.
 		return routesConfig({ ...settings, config: "unused" });
 	} catch (error) {
-		const text = errorMessage(error).replace(/^routes\.\w+/, (key) => `option -${key.slice(7).replaceAll("_", "-")}`);
+		// Turn "routes.data_dir" into "option -data-dir".
+		const toOption = (key: string) => `option -${key.slice("routes.".length).replaceAll("_", "-")}`;
+		const text = errorMessage(error).replace(/^routes\.\w+/, toOption);
 		throw new DiscoError("FLAG_VALUE_INVALID", text, { cause: error });
 	}
 }
 
 /**
- * Finds the HAProxy or nginx executable. Packages install them in directories that are not on an ordinary user's PATH.
+ * Finds the HAProxy or nginx executable. It also searches the sbin directories, where packages install these programs,
+ * because an ordinary user's PATH does not include them.
  */
 function findProgram(kind: string): string {
 	const dirs = [...(process.env["PATH"] ?? "").split(":"), "/usr/local/sbin", "/usr/sbin"];
 	return dirs.map((dir) => resolve(dir, kind)).find((path) => existsSync(path)) ?? kind;
 }
 
+/** Formats an HCL block. Dollar signs are escaped, because HCL treats `${` in a string specially. */
 function hclBlock(name: string, keys: Readonly<Record<string, unknown>>): string {
 	const lines = Object.entries(keys)
 		.filter(([, value]) => value !== undefined)

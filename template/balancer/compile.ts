@@ -10,7 +10,10 @@ import type { RouteRecords, RouteTable } from "./routes/types.ts";
 import { withSets } from "./routes/with-sets.ts";
 import { type NginxProxyFiles, withNginxProxyFiles } from "./sources/nginx-proxy-files.ts";
 
-/** Everything that the routes depend on. The claims are exactly as the labels declare them. */
+/**
+ * Everything that the routes depend on. A claim is a service instance's request for a route; here, the claims are still
+ * exactly as the labels declare them.
+ */
 export interface CompileInput extends UpdateInput {
 	readonly records: RouteRecords;
 	readonly nginxProxyFiles: NginxProxyFiles;
@@ -26,7 +29,10 @@ export interface Compiled {
 	readonly tableState: TableState;
 }
 
-/** The compilation steps that depend on settings. `source` holds the settings they were built from. */
+/**
+ * The compilation steps that depend on settings. `source` holds the settings that they were built from, so that they
+ * are rebuilt only when those change.
+ */
 interface Rules {
 	readonly source: unknown;
 	readonly applyNginxProxyFiles: (claim: Claim) => Claim;
@@ -34,6 +40,9 @@ interface Rules {
 	readonly fitToTemplate: (claims: readonly Claim[]) => readonly Claim[];
 }
 
+/**
+ * The cached result for one host. `claims` stays valid while the two inputs, `declared` and `routers`, do not change.
+ */
 interface CompiledHost {
 	readonly declared: readonly Claim[];
 	readonly routers: HostRouters;
@@ -41,11 +50,12 @@ interface CompiledHost {
 }
 
 /**
- * Turns labels, keys and settings into the route table. It is a pure function, and recompiles only the hosts that have
- * changed.
+ * Turns labels, KV records and settings into the route table. It is a pure function. Hosts whose inputs have not
+ * changed are reused from `previous`.
  */
 export function compile(input: CompileInput, previous: Compiled | undefined): Compiled {
 	const rules = prepareRules(input, previous?.rules);
+	// If the settings have changed, every host must be compiled again.
 	const cache = rules === previous?.rules ? previous.hosts : undefined;
 	const routersAt = indexRouters(input.claims, input.records.reserved);
 
@@ -67,8 +77,8 @@ export function compile(input: CompileInput, previous: Compiled | undefined): Co
 }
 
 /**
- * Turns the labels for one host into claims that can be compared. nginx-proxy files and option sets come first, because
- * they can add protection.
+ * Turns one host's declared claims into their final form, in which competing claims can be compared. nginx-proxy files
+ * and option sets are applied first, because they can add access restrictions that the later steps must see.
  */
 function compileHost(declared: readonly Claim[], routers: HostRouters, rules: Rules): readonly Claim[] {
 	const configured = declared.map(rules.applyNginxProxyFiles).map(rules.applyOptionSets);

@@ -4,13 +4,17 @@ import type { Logger } from "../../lib/log/index.ts";
 
 /** The dependencies that disco-template injects into a balancer. */
 export interface BalancerDependencies {
-	/** This client fails instead of returning lists that are empty because the token lacks permission. */
+	/**
+	 * The client for the agent. If the token lacks permission to read a list, it fails instead of returning an empty
+	 * list.
+	 */
 	readonly client: Client;
 	readonly clock: Clock;
 	/** Notified of every event that gives the polling loops work to do. */
 	readonly activity: Activity;
 	readonly random: Random;
 	readonly log: Logger;
+	/** The maximum duration of a blocking query. */
 	readonly waitMs: number;
 	/**
 	 * Whether the balancer only reads: it neither changes HAProxy nor orders certificates (with `-dry`, or without

@@ -11,9 +11,15 @@ import { describePorts, routeLines } from "./report/start-lines.ts";
 
 const routesPoll = { activeMs: 1_000, idleMs: 60_000 };
 
-/** The balancer's end of the channel to disco-edge's PID 1, which runs HAProxy (docs/internals/handover.md). */
+/**
+ * In the disco-edge image, the container's PID 1 runs HAProxy, so that HAProxy can outlive the balancer. This class is
+ * the balancer's end of the message channel to that process (docs/internals/handover.md).
+ */
 export class EdgeParent implements ProxyProcess {
-	/** Resolves when the balancer must exit. The reason `stop` means that no other balancer will take over. */
+	/**
+	 * Resolves when the balancer must exit: with `release` if another balancer takes over, with `stop` if none does, and
+	 * with undefined if the balancer closes first.
+	 */
 	readonly exitRequest: Promise<"release" | "stop" | undefined>;
 	readonly #start: EdgeStart;
 	readonly #config: RoutesConfig;
@@ -39,14 +45,15 @@ export class EdgeParent implements ProxyProcess {
 	}
 
 	/**
-	 * Asks PID 1 to start HAProxy, and resolves once no other HAProxy accepts connections. Until then, the previous
-	 * HAProxy may still reply on the Runtime API. Error: `PARTIAL_INVALID`.
+	 * Called after a render. Asks PID 1 to start HAProxy, and resolves once the new HAProxy is the only one that accepts
+	 * connections. Until then, a reply on the Runtime API could come from the previous HAProxy. Error: `PARTIAL_INVALID`.
 	 */
 	async rendered(): Promise<undefined> {
 		const { program, file, dataDir } = this.#config;
 		const { environment: env, signal } = this.#dependencies;
 
-		// A new container must not replace working routes with disabled ones.
+		// An invalid partial disables its routes. During an upgrade, fail instead, so that the previous container keeps
+		// serving them.
 		const [partialError] = this.#partialErrors();
 		if (this.#start === "upgrade" && partialError !== undefined)
 			throw new DiscoError("PARTIAL_INVALID", `the partial ${partialError.name} is invalid: ${partialError.reason}`);
@@ -63,12 +70,14 @@ export class EdgeParent implements ProxyProcess {
 		let known: ReadonlySet<string> | undefined;
 
 		while (!signal.aborted) {
+			// Send no report until HAProxy has been running for at least one interval.
 			const wasStarted = this.#isStarted;
 			await this.#dependencies.activity.pause(routesPoll, signal);
 			if (!wasStarted || signal.aborted) continue;
 
 			const all = routeLines(reports());
 			const lines = all.filter((line) => !known?.has(line));
+			// The first report is sent even if it is empty.
 			if (known === undefined || lines.length > 0) sendToParent({ kind: "routes", lines });
 			known = new Set(all);
 		}

@@ -20,15 +20,23 @@ interface CompiledRoutes {
 	readonly table: RouteTable;
 }
 
+/** The resources that a route table needs: certificates, the mTLS link, and the ports for internal names. */
 type Needs = Pick<SnapshotInput, "certificates" | "link" | "inside">;
 
-/** Follows everything that the routes depend on, and turns it into the desired state. */
+/**
+ * Watches everything that the routes depend on (the catalog, KV records, local files, certificates and so on), and
+ * turns it into the state that the proxy should have. That takes three steps: `compileRoutes`, `requestResources` and
+ * `desiredState`.
+ */
 export class Inputs {
 	readonly sources: RouteSources;
 	readonly machine: Machine;
 	readonly certificates: Certificates;
 	readonly link: Link | undefined;
-	/** Supplies the ejected servers. It runs as a side job, because routing works without it. */
+	/**
+	 * Reports which servers are ejected from load balancing because they fail. `follow` does not run it: it runs as a
+	 * side job, because routing works without it.
+	 */
 	readonly traffic: TrafficWatch;
 	readonly #inside: InternalNames | undefined;
 	readonly #config: RoutesConfig;
@@ -68,6 +76,7 @@ export class Inputs {
 			onEjections: onChange,
 		});
 
+		// Internal names and the mTLS link need HAProxy's Runtime API, so they are not available without a driver.
 		this.#inside = driver && new InternalNames(driver);
 		if (driver === undefined || config.linkPort === 0) return;
 		this.link = new Link(config, {
@@ -80,7 +89,7 @@ export class Inputs {
 		});
 	}
 
-	/** Loads the saved certificates and peers, so that the first rendered file includes them. */
+	/** Loads the saved certificates and the mTLS link's saved peers, so that the first rendered file includes them. */
 	async restore(): Promise<void> {
 		if (!this.#config.namesOnly) await this.certificates.start();
 		await this.link?.start();
@@ -114,24 +123,27 @@ export class Inputs {
 	}
 
 	/**
-	 * Requests the certificates, ports and services that a table needs, and records its route owners. Returns whatever is
-	 * available now, or undefined if the first render has to wait. The rest arrives later as new input.
+	 * Requests the certificates, ports and services that a table needs, and records the owners of its routes. Returns
+	 * whatever is available now, or undefined if the first render has to wait. The rest arrives later and triggers
+	 * `onChange`.
 	 */
 	requestNeeds(table: RouteTable): Needs | undefined {
 		const { passive } = this.#dependencies;
 
-		// A CA cannot reach us until we have our ports.
+		// A CA cannot validate a host until the proxy can listen on its ports, so do not order certificates before that.
 		if (!passive && this.machine.hasPorts) this.certificates.want(httpsHosts(table));
 
 		const inside = this.#inside?.stateOf(table, this.sources.local);
-		// The first rendered file must include all ports, or it would close ports that the previous HAProxy serves.
+		// Delay the first render until the ports for internal names have been tested. A file without them would close ports
+		// that the previous HAProxy still serves.
 		if (inside?.isPending && this.#snapshot === undefined) return undefined;
 
-		this.sources.decided(table, !passive);
+		const mayWrite = !passive;
+		this.sources.decided(table, mayWrite);
 		return { certificates: this.certificates.state(), link: this.link?.state, inside };
 	}
 
-	/** Combines the results of the two steps above. It starts no work. */
+	/** Combines the results of `compileRoutes` and `requestResources` into the desired state. It starts no work. */
 	desiredState({ input, table }: CompiledRoutes, needs: Needs): DesiredState {
 		const { state: machine, hasPorts } = this.machine;
 		const { records, instancesOf } = input;
@@ -140,6 +152,8 @@ export class Inputs {
 		const snapshot = buildSnapshot({ table, users: records.users, instancesOf, ejectedOf, ...needs }, this.#snapshot);
 		this.#snapshot = snapshot;
 
+		// The state to save on disk for the next start. It is saved only if it comes from the catalog (`isLive`), not from
+		// that file.
 		const saved = () => ({
 			instances: input.instances(),
 			records: { ...records, owners: table.owners },

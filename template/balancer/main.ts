@@ -24,14 +24,16 @@ import { RequestLog } from "./requests/request-log.ts";
 import { type SideJob, SideJobs } from "./side-jobs.ts";
 import { balancerStatus } from "./status.ts";
 
+/** A template with its configuration. A unit is a group of members that are rendered together. */
 interface Member {
 	readonly template: Template;
 	readonly config: TemplateConfig;
 }
 
 /**
- * Runs a `routes` block. The main pipeline is inputs -> compile -> desired state -> reconcile -> proxy, and side jobs
- * run next to it.
+ * Runs the load balancer that a `routes` block configures. `Inputs` watches the catalog and compiles it into a desired
+ * state, and `Reconciler` applies that state to the proxy (HAProxy or nginx). Work that routing does not depend on,
+ * such as ordering certificates, runs in side jobs that are restarted if they fail.
  */
 export class Balancer {
 	readonly #config: RoutesConfig;
@@ -56,6 +58,7 @@ export class Balancer {
 		this.#config = config;
 		this.#dependencies = dependencies;
 
+		// With `-by-name`, the balancer registers itself as a service each time the proxy has loaded its configuration.
 		const register = config.byName && !passive ? createSelfRegistration(config, dependencies) : undefined;
 		const onLoaded = (file: string) => {
 			baseDependencies.onLoaded(file);
@@ -92,6 +95,7 @@ export class Balancer {
 			log,
 		});
 
+		// The start mode is set only in the disco-edge image, where PID 1 runs HAProxy.
 		const start = passive ? undefined : readEdgeStart(environment);
 		this.#edge = start && new EdgeParent(start, config, dependencies, () => this.#proxy.partialFailures);
 	}
@@ -106,6 +110,7 @@ export class Balancer {
 
 	readonly #snapshot = () => this.#reconciler.desired?.snapshot;
 
+	/** The template functions that read the routes. */
 	readonly functions: FunctionContext["routes"] = (data) => templateFunctions(() => this.#proxy.publisher.read(data));
 
 	/** Creates the data directory and restores the state saved in it. */
@@ -136,6 +141,7 @@ export class Balancer {
 		if (exitReason === "stop") await this.leaveDns();
 	}
 
+	/** Returns the side jobs that this configuration needs, by name. */
 	#sideJobs(): ReadonlyMap<string, SideJob> {
 		const config = this.#config;
 		const edge = this.#edge;
@@ -152,6 +158,7 @@ export class Balancer {
 		const jobs = new Map<string, SideJob>([["route reports", (signal) => this.#observer.run(signal)]]);
 		if (this.#dependencies.passive) return jobs;
 
+		// Without a quorum, the status cannot be reported to the cluster, so it is written to a local file instead.
 		const localStatus = () => (sources.lacksQuorum ? this.status() : undefined);
 		if (link) jobs.set("local status", (signal) => keepLocalView(config.dataDir, localStatus, jobDependencies(signal)));
 		if (edge) jobs.set("route log", (signal) => edge.reportRoutes(() => this.#observer.reports(), signal));
@@ -191,6 +198,7 @@ export class Balancer {
 			bind,
 			signal,
 			isServing: () => this.#outage() === undefined,
+			// Routes that were restored from disk may be outdated, so DNS records follow only those from the catalog.
 			table: () => (this.#reconciler.desired?.isLive ? this.#snapshot()?.table : undefined),
 		});
 		await this.#dnsRecords.run();
@@ -201,7 +209,10 @@ export class Balancer {
 		await this.#dnsRecords?.leave();
 	}
 
-	/** Returns a copy of the unit in which the template for the proxy's file skips invalid partials. */
+	/**
+	 * Returns a copy of the unit in which the template for the proxy's configuration file is wrapped, so that it skips
+	 * invalid partials.
+	 */
 	withPartialCheck<Unit extends { readonly members: readonly Member[] }>(unit: Unit): Unit {
 		const members = unit.members.map(({ template, config }) => {
 			const isProxyFile = config.destination === this.#config.file && !this.#dependencies.passive;
@@ -210,7 +221,10 @@ export class Balancer {
 		return { ...unit, members };
 	}
 
-	/** Called after each render. The proxy process is `child`, except in disco-edge, where PID 1 owns it. */
+	/**
+	 * Called after each render, to start or reload the proxy. `child` controls the proxy process, except in disco-edge,
+	 * where PID 1 does.
+	 */
 	async rendered(changed: boolean, child: ProxyProcess): Promise<DiscoError | undefined> {
 		const error = await this.#proxy.rendered(changed, this.#edge ?? child);
 		this.#reconciler.wake();
@@ -236,7 +250,8 @@ export class Balancer {
 	#outage(): ToolProblem | undefined {
 		const { hasPorts, problem } = this.#inputs.machine;
 		if (this.#dependencies.passive) return undefined;
-		return (hasPorts ? undefined : problem) ?? this.#proxy.outage;
+		const portProblem = hasPorts ? undefined : problem;
+		return portProblem ?? this.#proxy.outage;
 	}
 
 	async close(): Promise<void> {

@@ -2,7 +2,10 @@ import { type Clock, pause } from "../../lib/env/index.ts";
 
 const firstRetryMs = 2_000;
 const retryMaxMs = 30_000;
-/** A reload may wait 15 s for held requests, so a difference counts as a problem only if it lasts longer than this. */
+/**
+ * A reload may be delayed by up to 15 s while HAProxy is holding requests. A difference from the desired state
+ * therefore counts as a problem only if it lasts longer than this.
+ */
 const lagToleranceMs = 20_000;
 
 /**
@@ -18,13 +21,15 @@ export interface ReconcileSteps<State> {
 }
 
 /**
- * Keeps the proxy in the desired state. The loop sleeps while the proxy has that state and the inputs do not change.
+ * Keeps the proxy in the desired state. It applies a new state whenever the inputs change or the current state expires,
+ * and retries with backoff until the proxy has loaded it. Otherwise the loop sleeps.
  */
 export class Reconciler<State extends { readonly expiresAtMs: number }> {
 	readonly #steps: ReconcileSteps<State>;
 	readonly #clock: Clock;
 	#desired: State | undefined;
 	#hasNewInput = true;
+	/** Set while the proxy differs from the desired state. */
 	#lag: { readonly difference: string; readonly sinceMs: number; retryAtMs: number } | undefined;
 	#sleep = new AbortController();
 
@@ -50,10 +55,12 @@ export class Reconciler<State extends { readonly expiresAtMs: number }> {
 
 	/** Runs one pass, and returns the time at which the next one is due. */
 	#reconcile(nowMs: number): number {
-		if (this.#hasNewInput || nowMs >= (this.#desired?.expiresAtMs ?? Infinity)) {
+		const hasExpired = nowMs >= (this.#desired?.expiresAtMs ?? Infinity);
+		if (this.#hasNewInput || hasExpired) {
 			this.#hasNewInput = false;
 			this.#desired = this.#steps.desiredState();
-			if (this.#desired !== undefined) this.#steps.apply(this.#desired, false);
+			const isRetry = false;
+			if (this.#desired !== undefined) this.#steps.apply(this.#desired, isRetry);
 		}
 
 		const desired = this.#desired;
@@ -65,12 +72,15 @@ export class Reconciler<State extends { readonly expiresAtMs: number }> {
 			return desired.expiresAtMs;
 		}
 
+		// A new kind of difference restarts the backoff.
 		if (this.#lag?.difference !== difference)
 			this.#lag = { difference, sinceMs: nowMs, retryAtMs: nowMs + firstRetryMs };
 
 		if (nowMs >= this.#lag.retryAtMs) {
+			// Wait as long as the difference has lasted so far, which doubles the delay with each retry.
 			this.#lag.retryAtMs = nowMs + Math.min(nowMs - this.#lag.sinceMs, retryMaxMs);
-			this.#steps.apply(desired, true);
+			const isRetry = true;
+			this.#steps.apply(desired, isRetry);
 		}
 
 		return Math.min(desired.expiresAtMs, this.#lag.retryAtMs);
@@ -97,6 +107,7 @@ export class Reconciler<State extends { readonly expiresAtMs: number }> {
 	}
 }
 
+/** Sleeps until just after `timeMs`, which can be `Infinity`, or until the signal is aborted. */
 async function sleepUntil(timeMs: number, clock: Clock, signal: AbortSignal): Promise<void> {
 	if (Number.isFinite(timeMs)) await pause(Math.max(0, timeMs - clock.monotonicMs()) + 1, clock, signal);
 	else if (!signal.aborted) await new Promise((resolve) => signal.addEventListener("abort", resolve));

@@ -7,8 +7,8 @@ import type { BalancerDependencies } from "./dependencies.ts";
 
 const restartDelay = { firstMs: 1_000, maxMs: 30_000 };
 /**
- * A job counts as recovered only after running this long, so that one that fails after every restart stays in the
- * status.
+ * A job counts as recovered only after running this long. Otherwise a job that fails after every restart would keep
+ * disappearing from the reported problems.
  */
 const recoveredMs = 10_000;
 

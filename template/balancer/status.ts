@@ -28,9 +28,11 @@ export function balancerStatus({
 	const haproxy = proxy.driver?.status();
 	const refusal = haproxy?.error && proxy.driver?.refuses ? `HAProxy: ${haproxy.error}` : undefined;
 
+	// These problems make the balancer not ready.
 	const blocking = [
 		machine.problem,
 		toProblem("routes-stale", sources.problems()[0] ?? link?.readProblems()[0]),
+		// Do not list the machine's problem twice if it is also the cause of the outage.
 		outage === machine.problem ? undefined : outage,
 		toProblem("reload-failed", proxy.reloadError),
 		toProblem("reload-failed", refusal),
@@ -38,7 +40,8 @@ export function balancerStatus({
 		...sharedPartialProblems(proxy.partialFailures),
 	].filter((each) => each !== undefined);
 
-	// The remaining problems do not affect readiness.
+	// The remaining problems do not affect readiness. A proxy that lags behind the desired state is reported only if no
+	// reload error explains it.
 	const lag = proxy.reloadError === undefined ? toProblem("reload-failed", reconciler.lastingDifference) : undefined;
 	const causes = [blocking, lag ?? [], link?.problems() ?? [], jobProblems].flat();
 

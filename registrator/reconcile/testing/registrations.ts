@@ -3,7 +3,7 @@ import type { WantedService } from "../../mapping/registration.ts";
 import { createReconciler } from "../reconciler.ts";
 import type { Reconciler, RegistryEntry } from "../types.ts";
 
-/** Returns the registration of port 80 of a container, which is published at `port`. */
+/** Returns the service for a container's port 80, published on the host at `port`. */
 export function registration(container: string, port: number, id = `host:${container}:80`): WantedService {
 	return {
 		id,
@@ -23,10 +23,12 @@ export function entryOf({ id, name, port }: WantedService): RegistryEntry {
 	return { key: id, id, name, fingerprint: String(port) };
 }
 
+/** Creates a reconciler for a registrator whose owner name is `host`. */
 export function createHostReconciler(repair: boolean, conditions = false): Reconciler {
+	const compat = false;
 	return createReconciler({
 		entryOf,
-		ownContainerName: ({ id }) => parseOwnContainerName("host", id, false),
+		ownContainerName: ({ id }) => parseOwnContainerName("host", id, compat),
 		repair,
 		conditions,
 	});

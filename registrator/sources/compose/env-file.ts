@@ -14,11 +14,14 @@ export interface Assignment {
 	readonly text: string | undefined;
 	/** Whether the value is in single quotes, which turn off variable expansion. */
 	readonly isLiteral: boolean;
-	/** Whether anything other than a comment follows the closing quote. Compose reads that text as the next variable. */
+	/**
+	 * Whether anything other than a comment follows the closing quote on the same line. Compose reads that text as the
+	 * next variable.
+	 */
 	readonly hasTail: boolean;
 }
 
-/** A value and the position after it. */
+/** A parsed value. `end` is the position in the file at which parsing continues. */
 interface Value extends Omit<Assignment, "name" | "line"> {
 	readonly end: number;
 }
@@ -27,14 +30,17 @@ interface Value extends Omit<Assignment, "name" | "line"> {
  * Parses an environment file (`.env`, `env_file`) the way Compose does.
  *
  * A name without a value gets its value from `lookup`. Single-quoted values are kept unchanged. In other values,
- * variables are expanded from `lookup` first and then from earlier lines. The results are added to `found`, which may
- * already hold variables from other files. Error: `SOURCE_INVALID`.
+ * variables are expanded from `lookup` first and then from earlier lines. The results are added to `variables`, which
+ * may already hold variables from other files. Error: `SOURCE_INVALID`.
  */
 export function parseEnvFile(text: string, lookup: Lookup, found: Map<string, string>): void {
 	const known: Lookup = (name) => lookup(name) ?? found.get(name);
 
-	for (const { name, text: written, isLiteral } of readAssignments(text)) {
-		const value = written === undefined ? lookup(name) : isLiteral ? written : interpolate(written, known);
+	for (const { name, text: rawValue, isLiteral } of readAssignments(text)) {
+		let value: string | undefined;
+		if (rawValue === undefined) value = lookup(name);
+		else value = isLiteral ? rawValue : interpolate(rawValue, known);
+
 		if (value !== undefined) found.set(name, value);
 	}
 }
@@ -46,13 +52,14 @@ export function parseEnvFile(text: string, lookup: Lookup, found: Map<string, st
  * Error: `SOURCE_INVALID`, with the line number but not the line's text, which could be part of a secret.
  */
 export function* readAssignments(text: string): Iterable<Assignment> {
-	const start = /[ \t\v\f\r]*(?:#[^\n]*|(?:export[ \t]+)?([^\n=:]*)([=:]?)[ \t]*)/y;
+	// Matches a comment, or a line up to its value. The groups are the name and the separator (`=`, `:` or nothing).
+	const lineStartPattern = /[ \t\v\f\r]*(?:#[^\n]*|(?:export[ \t]+)?([^\n=:]*)([=:]?)[ \t]*)/y;
 	let line = 1;
 	const fail = (problem: string) => invalid(`line ${line}: ${problem}`);
 
 	for (let position = 0; position < text.length; ) {
-		start.lastIndex = position;
-		const match = start.exec(text);
+		lineStartPattern.lastIndex = position;
+		const match = lineStartPattern.exec(text);
 		if (match === null) break;
 
 		const name = match[1]?.trim() ?? "";
@@ -62,8 +69,8 @@ export function* readAssignments(text: string): Iterable<Assignment> {
 			throw fail("invalid variable name; use NAME=value, and put quotes around multi-line values");
 
 		const { end, ...value } = hasValue
-			? readValue(text, start.lastIndex, fail)
-			: { text: undefined, isLiteral: false, hasTail: false, end: endOfLine(text, start.lastIndex) + 1 };
+			? readValue(text, lineStartPattern.lastIndex, fail)
+			: { text: undefined, isLiteral: false, hasTail: false, end: endOfLine(text, lineStartPattern.lastIndex) + 1 };
 		if (name !== "") yield { name, line, ...value };
 
 		line += text.slice(position, end).split("\n").length - 1;
@@ -79,6 +86,7 @@ function readValue(text: string, start: number, fail: (problem: string) => Disco
 		return { text: plain, isLiteral: false, hasTail: false, end: end + 1 };
 	}
 
+	// Find the closing quote, skipping escaped characters.
 	let end = start + 1;
 	while (end < text.length && text[end] !== quote) end += text[end] === "\\" ? 2 : 1;
 	if (end >= text.length) throw fail(`unterminated quoted value; add the closing ${quote}`);
@@ -103,6 +111,7 @@ const escapes: Readonly<Record<string, string>> = {
 	$: "$$",
 };
 
+/** Decodes the escapes in a double-quoted value. `\0` starts an octal code, and unknown escapes are left unchanged. */
 function decodeEscapes(text: string): string {
 	return text.replace(/\\(0[0-7]{0,3}|.)/gs, (whole, code: string) =>
 		code.startsWith("0") ? String.fromCharCode(Number.parseInt(code, 8)) : (escapes[code] ?? whole),

@@ -13,13 +13,12 @@ export async function lookupWithEnvFiles(
 	outer: Lookup,
 	files: ProjectFiles,
 ): Promise<Lookup> {
-	const own = new Map<string, string>();
-	const lookup: Lookup = (name) => outer(name) ?? own.get(name);
+	const fromFiles = new Map<string, string>();
 	for (const path of paths) {
 		const text = await files.readOptionalText(path);
-		if (text !== undefined) withPathInErrors(path, () => parseEnvFile(text, outer, own));
+		if (text !== undefined) withPathInErrors(path, () => parseEnvFile(text, outer, fromFiles));
 	}
-	return lookup;
+	return (name) => outer(name) ?? fromFiles.get(name);
 }
 
 /**
@@ -37,13 +36,14 @@ export async function withEnvironment(
 	const { env_file: envFiles, label_file: labelFiles, ...fields } = service.fields;
 
 	try {
-		const own = parsePairs(fields, "environment", lookup);
-		const inner: Lookup = (name) => fileLookup(name) ?? own.get(name);
-		const environment = new Map([...(await readPairFiles(envFiles, inner, files)), ...own]);
-		const labels = new Map([
-			...(await readPairFiles(labelFiles, () => undefined, files)),
-			...parsePairs(fields, "labels", () => ""),
-		]);
+		// Variables in an `env_file` can also refer to those that the service sets directly.
+		const directVariables = parsePairs(fields, "environment", lookup);
+		const envFileLookup: Lookup = (name) => fileLookup(name) ?? directVariables.get(name);
+		const environment = new Map([...(await readPairFiles(envFiles, envFileLookup, files)), ...directVariables]);
+
+		// Labels cannot refer to the environment, and a label without a value is empty.
+		const fileLabels = await readPairFiles(labelFiles, () => undefined, files);
+		const labels = new Map([...fileLabels, ...parsePairs(fields, "labels", () => "")]);
 
 		return { ...service, fields: { ...fields, environment: formatPairs(environment), labels: formatPairs(labels) } };
 	} catch (error) {
@@ -55,8 +55,8 @@ export async function withEnvironment(
 }
 
 /**
- * Returns the pairs of a map or a list. A key without a value is resolved with `lookup`. If that returns undefined, the
- * key unsets any value from the files.
+ * Parses the field `name`, which is a map or a list of `KEY=value`. A key without a value is resolved with `lookup`. If
+ * that fails, the key maps to undefined, which unsets a value of the same name from an `env_file`.
  */
 function parsePairs(fields: Fields, name: string, lookup: Lookup): Map<string, string | undefined> {
 	const value = fields[name] ?? [];
@@ -73,13 +73,16 @@ function parsePairs(fields: Fields, name: string, lookup: Lookup): Map<string, s
 	return found;
 }
 
+/** Reads the files that an `env_file` or `label_file` field lists. Later files override earlier ones. */
 async function readPairFiles(value: unknown, lookup: Lookup, files: ProjectFiles): Promise<Map<string, string>> {
 	const found = new Map<string, string>();
 	for (const entry of toList(value)) {
 		const { path, required = true, format }: Fields = isMap(entry) ? entry : { path: entry };
 		const file = String(path);
-		const text = String(required) === "false" ? await files.readOptionalText(file) : await files.readText(file);
+		const isOptional = String(required) === "false";
+		const text = isOptional ? await files.readOptionalText(file) : await files.readText(file);
 		if (text === undefined) continue;
+
 		if (format !== "raw") withPathInErrors(file, () => parseEnvFile(text, lookup, found));
 		else for (const [name, variable] of parseRawPairs(text)) found.set(name, variable);
 	}

@@ -38,7 +38,10 @@ export async function readDocuments(path: string, files: ProjectFiles): Promise<
 
 const topLevelKeys = ["services", "include", "name", "version", "networks", "volumes", "secrets", "configs", "models"];
 
-/** Checks the top-level keys, because a misspelled `services` would otherwise look like a project without services. */
+/**
+ * Rejects unknown top-level keys in a file that has neither `services` nor `include`. Otherwise a misspelled `services`
+ * would look like a project without services.
+ */
 function checkTopLevelKeys(path: string, document: Fields): void {
 	if ("services" in document || "include" in document) return;
 
@@ -46,6 +49,7 @@ function checkTopLevelKeys(path: string, document: Fields): void {
 	const [first] = unknown;
 	if (first === undefined) return;
 
+	// Version 1 of the Compose format had its services at the top level.
 	const isVersion1Format = unknown.some(
 		(key) => isMap(document[key]) && ("image" in document[key] || "build" in document[key]),
 	);

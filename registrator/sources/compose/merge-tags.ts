@@ -1,18 +1,23 @@
 /** Matches a key whose value has the tag `!reset` or `!override`. */
 const taggedKey = /(?<![\w."'/-])([\w."'/-]+)([ \t]*:[ \t]+)!(reset|override)(?![\w-])/g;
+/** Matches a key that `moveTagsToKeys` has rewritten. */
 const encodedKey = /^x-disco-(reset|override):(.*)$/s;
 
 /**
- * Moves Compose's tags `!reset` and `!override` from values to their keys, because the parser does not return tags of
- * values: `ports: !reset []` becomes `x-disco-reset:ports: []`.
+ * Rewrites YAML text so that Compose's tags `!reset` and `!override` become part of their keys: `ports: !reset []`
+ * becomes `x-disco-reset:ports: []`. This is needed because our YAML parser drops the tags of values.
  */
 export function withTagsInKeys(text: string): string {
 	return text.replace(taggedKey, (_, key: string, colon: string, tag: string) => {
-		return `x-disco-${tag}:${key.replace(/^(["'])(.*)\1$/, "$2")}${colon}`;
+		const unquotedKey = key.replace(/^(["'])(.*)\1$/, "$2");
+		return `x-disco-${tag}:${unquotedKey}${colon}`;
 	});
 }
 
-/** Returns the original key and its tag: `reset` removes the value from earlier files, and `override` replaces it. */
+/**
+ * Splits a key from `moveTagsToKeys` into the original key and its tag. `reset` removes the value that earlier files
+ * set, and `override` replaces that value instead of being merged with it.
+ */
 export function parseTaggedKey(key: string): { readonly name: string; readonly tag?: "reset" | "override" } {
 	const [, tag, name = ""] = encodedKey.exec(key) ?? [];
 	return tag === "reset" || tag === "override" ? { name, tag } : { name: key };

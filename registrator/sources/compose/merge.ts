@@ -1,5 +1,6 @@
 import { parseTaggedKey } from "./merge-tags.ts";
 
+/** A YAML map, such as the definition of a service. */
 export type Fields = Readonly<Record<string, unknown>>;
 
 /** Service fields that are either a map or a list of `KEY=value`. Merging turns them into a list of strings. */
@@ -10,15 +11,16 @@ const listFields = new Set(["dns", "dns_opt", "dns_search", "env_file", "label_f
 const replacedFields = new Set(["command", "entrypoint"]);
 
 /**
- * Merges `overrides` into a service by Compose's rules. They come from a later file, or from a service that extends
- * this one. Maps and lists are combined, and an element replaces an earlier one with the same key or value. All other
- * fields are replaced.
+ * Merges `overrides` into a service by Compose's rules. The overrides come from a later file, or from a service that
+ * extends this one. Maps and lists are combined, and an element replaces an earlier one with the same key or value. All
+ * other fields are replaced.
  */
 export function mergeService(base: Fields, overrides: Fields): Fields {
 	const merged: Record<string, unknown> = { ...base };
 
 	for (const [key, value] of Object.entries(overrides)) {
 		const { name, tag } = parseTaggedKey(key);
+		// The tags `!reset` and `!override` both discard the earlier value.
 		const before = tag === undefined ? base[name] : undefined;
 
 		if (tag === "reset") delete merged[name];
@@ -33,7 +35,10 @@ export function mergeService(base: Fields, overrides: Fields): Fields {
 	return merged;
 }
 
-/** Returns pairs as `KEY=value`, and keys without a value as `KEY`. */
+/**
+ * Converts a map or a list to a list of `KEY=value`. A key without a value becomes `KEY`. A nested map is invalid, and
+ * is returned unchanged so that the caller can report it.
+ */
 export function toPairStrings(value: unknown): unknown[] {
 	if (!isMap(value)) return toList(value);
 	return Object.entries(value).map(([key, entry]) => {
@@ -42,7 +47,10 @@ export function toPairStrings(value: unknown): unknown[] {
 	});
 }
 
-/** Formats a value as text. Numbers use Go's format, as they do in Compose. */
+/**
+ * Formats a value as text. Compose is written in Go, which formats very small numbers like `1e-05`, so this does the
+ * same.
+ */
 function formatScalar(value: unknown): string {
 	if (typeof value !== "number" || value === 0 || Math.abs(value) >= 1e-4) return String(value);
 	return value.toExponential().replace(/e-(\d)$/, "e-0$1");
@@ -87,6 +95,7 @@ function mergePairs(before: unknown, after: unknown): unknown[] {
 	return [...merged.values()];
 }
 
+/** Converts the list form of `networks` to the map form. */
 function networkMap(value: unknown): Fields {
 	return isMap(value) ? value : Object.fromEntries(toList(value).map((name) => [String(name), null]));
 }

@@ -18,15 +18,19 @@ const chainMax = 50;
 /** Maximum number of `include` entries in a project, because repeated includes can grow exponentially. */
 const includesMax = 1_000;
 
-/** The context of one file, or of several files that are merged. */
+/** Everything that is needed to resolve the services of a project. An included project gets its own context. */
 interface FileContext {
 	readonly files: ProjectFiles;
+	/** Returns the values of the variables that the files refer to. */
 	readonly lookup: Lookup;
 	/** The variables of the root project. They also apply in the `env_file` files of included projects. */
 	readonly projectLookup: Lookup;
 	/** The directory that relative paths in the files are resolved against. */
 	readonly dir: string;
-	/** Files that include this one, directly or indirectly. */
+	/**
+	 * The chain of included files that led to this context, which is used to detect cycles. It is empty for the root
+	 * project.
+	 */
 	readonly trail: readonly string[];
 	/** Returns the YAML documents of a file. Each file is read only once per project. */
 	readonly loadDocuments: (path: string) => Promise<readonly Fields[]>;
@@ -49,11 +53,11 @@ export async function readProject(
 	const dir = dirname(resolve(paths[0] ?? ""));
 	const variables = await lookupWithEnvFiles([resolve(dir, ".env")], (name) => environment[name], files);
 
-	const read = new Map<string, Promise<readonly Fields[]>>();
+	const documentCache = new Map<string, Promise<readonly Fields[]>>();
 	const loadDocuments = (path: string) => {
-		const known = read.get(path) ?? readDocuments(path, files);
-		read.set(path, known);
-		return known;
+		const documents = documentCache.get(path) ?? readDocuments(path, files);
+		documentCache.set(path, documents);
+		return documents;
 	};
 
 	const composeFiles = await loadFiles(paths, loadDocuments);
@@ -101,19 +105,21 @@ async function collectServices(
 	for (const file of composeFiles) {
 		const { path } = file;
 		for (const document of file.documents) {
-			const own = await ownServices(path, document, context);
+			const declared = await ownServices(path, document, context);
 			for (const [name, service] of await includedServices(path, document, context)) {
-				const conflict = own.has(name)
-					? `services: ${name}: an included file has a service with the same name`
-					: undefined;
-				own.set(name, conflict === undefined ? service : { ...service, problem: invalid(`${path}: ${conflict}`) });
+				if (declared.has(name)) {
+					const problem = invalid(`${path}: services: ${name}: an included file has a service with the same name`);
+					declared.set(name, { ...service, problem });
+				} else declared.set(name, service);
 			}
 
+			// A service with the tag `!reset` or `!override` discards its definition from earlier files.
 			for (const { name, tag } of Object.keys(serviceMap(path, document)).map(parseTaggedKey)) {
 				if (tag !== undefined) found.delete(name);
 			}
 
-			for (const [name, service] of own) {
+			// Merge each service into its earlier definition. A problem in either one makes the result invalid.
+			for (const [name, service] of declared) {
 				const before = found.get(name);
 				const problem = before?.problem ?? service.problem;
 				const fields = mergeService(before?.fields ?? {}, service.fields);
@@ -124,6 +130,7 @@ async function collectServices(
 	return found;
 }
 
+/** Returns the services that a document defines itself, as opposed to those that it includes. */
 async function ownServices(path: string, document: Fields, context: FileContext): Promise<Map<string, ProjectService>> {
 	const services = serviceMap(path, document);
 	const found = new Map<string, ProjectService>();
@@ -141,7 +148,8 @@ async function ownServices(path: string, document: Fields, context: FileContext)
 }
 
 /**
- * Salvages two fields of an invalid service: its container name, and the profiles that decide whether it is started.
+ * Salvages two fields of an invalid service: its container name, so that its registrations can be kept, and the
+ * profiles that decide whether it is started.
  */
 function readableFields(declared: unknown, lookup: Lookup): Fields {
 	if (!isMap(declared)) return {};
@@ -162,7 +170,10 @@ function serviceMap(path: string, document: Fields): Fields {
 	return services;
 }
 
-/** Returns a service with its variables expanded, merged with the service that it extends. */
+/**
+ * Returns a service with its variables expanded, merged with the service that it extends. `chain` lists the services
+ * whose `extends` led here, to detect cycles.
+ */
 async function resolveService(
 	name: string,
 	services: Fields,
@@ -177,14 +188,16 @@ async function resolveService(
 	const link = `${path}: ${name}`;
 	if (chain.includes(link) || chain.length >= chainMax) throw invalid(`extends: ${[...chain, link].join(" extends ")}`);
 
-	const { extends: extension, ...own } = interpolateDeep(declared, context.lookup) as Fields;
-	const service = withAbsolutePaths(own, context.dir);
+	const { extends: extension, ...directFields } = interpolateDeep(declared, context.lookup) as Fields;
+	const service = withAbsolutePaths(directFields, context.dir);
 	if (extension === undefined || extension === null) return service;
 
 	const reference = isMap(extension) ? extension : { service: extension };
 	const { service: base, file } = reference;
 	if (typeof base !== "string") throw invalid("extends: service must be the name of a service");
+
 	const nextChain = [...chain, link];
+	// Without `file`, the base service is in the same file.
 	if (typeof file !== "string")
 		return mergeService(await resolveService(base, services, path, context, nextChain), service);
 
@@ -204,7 +217,8 @@ async function includedServices(
 	const found = new Map<string, ProjectService>();
 	const { files, lookup, trail, loadDocuments, counts } = context;
 
-	for (const each of toList(withPathInErrors(path, () => interpolateDeep(document["include"], lookup)))) {
+	const includes = withPathInErrors(path, () => interpolateDeep(document["include"], lookup));
+	for (const each of toList(includes)) {
 		const entry: Fields = isMap(each) ? each : { path: each };
 		const paths = toList(entry["path"]).map((part) => resolve(context.dir, String(part)));
 		const [main] = paths;
@@ -214,11 +228,12 @@ async function includedServices(
 
 		const directory = entry["project_directory"];
 		const dir = typeof directory === "string" ? resolve(context.dir, directory) : dirname(main);
-		const own = toList(entry["env_file"]).map((file) => resolve(context.dir, String(file)));
+		const listedEnvFiles = toList(entry["env_file"]).map((file) => resolve(context.dir, String(file)));
+		const envFiles = listedEnvFiles.length === 0 ? [resolve(dir, ".env")] : listedEnvFiles;
 		const nestedContext: FileContext = {
 			...context,
 			dir,
-			lookup: await lookupWithEnvFiles(own.length === 0 ? [resolve(dir, ".env")] : own, lookup, files),
+			lookup: await lookupWithEnvFiles(envFiles, lookup, files),
 			trail: [...trail, main],
 		};
 
@@ -258,8 +273,8 @@ function withAbsolutePaths(service: Fields, dir: string): Fields {
 }
 
 /**
- * Returns whether `docker compose up` starts a container for the service: `scale` is not 0, and it has no profile or an
- * active one.
+ * Returns whether `docker compose up` starts a container for the service. That is the case unless it is scaled to 0, or
+ * it has profiles and none of them is active.
  */
 function isStarted(fields: Fields, active: ReadonlySet<string>): boolean {
 	const { scale, deploy } = fields;

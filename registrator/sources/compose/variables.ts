@@ -1,6 +1,9 @@
 import { invalid } from "./files.ts";
 
-/** How a text refers to a variable: `$NAME`, `${NAME}`, or with an operator, as in `${NAME:-default}`. */
+/**
+ * How a text refers to a variable: `bare` is `$NAME`, `braced` is `${NAME}`, and `conditional` has an operator, as in
+ * `${NAME:-default}`.
+ */
 export type Reference = "bare" | "braced" | "conditional";
 
 /** Returns the value of a variable; undefined if it is not set. */
@@ -9,8 +12,8 @@ export type Lookup = (name: string, reference?: Reference) => string | undefined
 /** Maximum nesting of defaults; deeper nesting is an error. */
 const nestingMax = 20;
 /**
- * Linux's size limit for one environment variable. Without a limit, variables that repeat each other would grow
- * exponentially.
+ * The maximum length of a value after expansion, which is Linux's limit for one environment variable. Without a limit,
+ * variables that each repeat the previous one would grow exponentially.
  */
 const textMax = 128 * 1024;
 
@@ -44,7 +47,7 @@ export function interpolate(text: string, lookup: Lookup, depth = 0): string {
 			position = end + 1;
 		} else {
 			const name = /^[a-z_]\w*/i.exec(text.slice(dollar + 1))?.[0];
-			// A dollar sign before any other character is kept.
+			// A dollar sign that is not followed by a name is kept as it is.
 			result += name === undefined ? "$" : (lookup(name, "bare") ?? "");
 			position = dollar + 1 + (name?.length ?? 0);
 		}
@@ -62,6 +65,8 @@ function expandBraces(inner: string, lookup: Lookup, depth: number): string {
 	const value = lookup(name, operator === undefined ? "braced" : "conditional");
 	const isSet = value !== undefined && (colon !== ":" || value !== "");
 	if (operator === undefined) return value ?? "";
+
+	// `-` and `?` use the text after the operator only if the variable is not set. `+` uses it only if it is set.
 	if (isSet && operator !== "+") return value;
 	if (!isSet && operator === "+") return "";
 

@@ -15,8 +15,8 @@ import { type BanList, type BanPart, banChanges, banPart, networksIn, withoutExp
 const poll = { activeMs: 200, idleMs: 6_000 };
 const retryMs = 2_000;
 /**
- * Above this many changes the whole map is replaced, because older versions of HAProxy scan the entire map for each
- * removal.
+ * If there are more changes than this, the entire map is replaced instead of updated, because older versions of HAProxy
+ * scan the map once for each removal.
  */
 const changesMax = 50;
 /** The number of networks that fit into one command. */
@@ -35,12 +35,18 @@ type Dependencies = Omit<FollowContext, "onChange" | "onError"> & {
 export class BanKeeper {
 	readonly #path: string;
 	readonly #deps: Dependencies;
+	/** The bans that should be active. */
 	#wanted: BanList = new Map();
+	/** The list that was last written to the file. */
 	#written: BanList | undefined;
+	/** The list that was last sent to HAProxy, and the process that received it. */
 	#sent: { readonly pid: number; readonly list: BanList } | undefined;
+	/** The `ModifyIndex` at which each KV key was last parsed. */
 	#indexes: ReadonlyMap<string, number> = new Map();
 	#hasMap = true;
+	/** Whether the token is not allowed to read some of the keys. */
 	#hasHiddenKeys = false;
+	/** The error of the last sync attempt. It is "" after a first failure, which is not reported yet. */
 	#error: string | undefined;
 
 	constructor(path: string, deps: Dependencies) {
@@ -48,7 +54,7 @@ export class BanKeeper {
 		this.#deps = deps;
 	}
 
-	/** Whether the template uses the map. */
+	/** Whether bans take effect. They do not if HAProxy's configuration (from a custom template) does not use the map. */
 	get isActive(): boolean {
 		return this.#hasMap;
 	}
@@ -60,8 +66,10 @@ export class BanKeeper {
 
 	/** Resolves after the signal has been aborted. */
 	async run(): Promise<void> {
+		// Start with the saved bans, under a placeholder key, until the KV store has been read.
 		const { bans } = parseBans(await readFile(this.#path, "utf8"));
 		this.#wanted = new Map([["", banPart(bans, this.#deps.clock.nowMs())]]);
+		// This function runs until shutdown, so free the parsed copy now.
 		bans.clear();
 
 		await Promise.all([this.#follow(), this.#syncLoop()]);
@@ -69,7 +77,8 @@ export class BanKeeper {
 
 	async #follow(): Promise<void> {
 		const { client, log } = this.#deps;
-		// Reading the other route keys fails for the same reason and reports it, so a debug line is enough here.
+		// Whatever breaks this query also breaks the queries for the other route keys, which report it. A debug line is
+		// therefore enough here.
 		const onError: FollowContext["onError"] = (what, message) => {
 			if (message !== undefined) log.debug(`routes: ${what}: ${message}`);
 		};
@@ -83,6 +92,7 @@ export class BanKeeper {
 				if (errorCode(error) === "READ_DENIED") this.#hasHiddenKeys = true;
 				throw error;
 			} finally {
+				// Wake the polling loops, so that the problem is reported without delay.
 				if (this.#hasHiddenKeys) this.#deps.activity.wakeOnce();
 			}
 		});
@@ -132,11 +142,13 @@ export class BanKeeper {
 			}
 			this.#error = error === undefined || isPersistent ? error : "";
 
+			// Poll at the fast interval if a ban is about to expire, or if the attempt must be retried.
 			const expiresSoon = [...this.#wanted.values()].some(
 				({ changesAtMs }) => changesAtMs <= clock.nowMs() + poll.idleMs,
 			);
+			const hasWork = expiresSoon || error !== undefined;
 			if (isPersistent) await pause(retryMs, clock, signal);
-			else await activity.pause(poll, signal, expiresSoon || error !== undefined);
+			else await activity.pause(poll, signal, hasWork);
 		}
 	}
 
@@ -148,11 +160,13 @@ export class BanKeeper {
 
 	async #sendToHaproxy(list: BanList): Promise<void> {
 		const pid = this.#deps.driver.status().process?.pid;
-		// A new process may have read the file before its last change, so send it the whole list.
+		// A new HAProxy process may have read an outdated version of the file, so it gets the complete list instead of the
+		// changes.
 		const before = this.#sent?.pid === pid ? this.#sent?.list : undefined;
 		if (pid === undefined || before === list) return;
 
 		const changes = before && this.#hasMap ? banChanges(before, list, changesMax) : undefined;
+		// If a command fails, the contents of the map are unknown, so the next attempt must replace all of it.
 		this.#sent = undefined;
 		if (changes === undefined) await this.#replaceMap(list);
 		else {
@@ -163,6 +177,7 @@ export class BanKeeper {
 		this.#sent = { pid, list };
 	}
 
+	/** Replaces HAProxy's map atomically, by filling a new version and then committing it. */
 	async #replaceMap(list: BanList): Promise<void> {
 		const command = `prepare map ${this.#path}`;
 		const response = await this.#deps.driver.ask(command);
@@ -177,6 +192,7 @@ export class BanKeeper {
 
 	async #addNetworks(map: string, networks: readonly string[]): Promise<void> {
 		for (let offset = 0; offset < networks.length; offset += batchSize)
+			// `<<` starts a payload with one `KEY VALUE` line per entry. The value is always 1, because only the key matters.
 			await this.#runMapCommand(`add map ${map} <<\n${networks.slice(offset, offset + batchSize).join(" 1\n")} 1\n`);
 	}
 

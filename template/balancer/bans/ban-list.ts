@@ -1,13 +1,16 @@
 import { type Bans, formatBans, parseBans } from "../../../lib/routes/index.ts";
 
-/** The bans stored under one key. They are kept as a single string, which takes a fraction of the memory of a `Map`. */
+/**
+ * The bans that are stored under one KV key. They are kept as text with one `NETWORK END` line per ban, which takes a
+ * fraction of the memory of a `Map`.
+ */
 export interface BanPart {
 	readonly text: string;
-	/** The time at which the first of these bans expires. */
+	/** The time at which the first of these bans expires, or `Infinity` if none does. */
 	readonly changesAtMs: number;
 }
 
-/** The active bans, by key. */
+/** The active bans, by KV key. */
 export type BanList = ReadonlyMap<string, BanPart>;
 
 export function banPart(bans: Bans, nowMs: number): BanPart {
@@ -18,9 +21,11 @@ export function banPart(bans: Bans, nowMs: number): BanPart {
 
 /** Removes expired bans. Returns the same list object if none has expired. */
 export function withoutExpiredBans(list: BanList, nowMs: number): BanList {
-	const changed = [...list].filter(([, { changesAtMs }]) => changesAtMs <= nowMs);
-	if (changed.length === 0) return list;
-	return new Map([...list, ...changed.map(([key, { text }]) => [key, banPart(parseBans(text).bans, nowMs)] as const)]);
+	const withExpired = [...list].filter(([, { changesAtMs }]) => changesAtMs <= nowMs);
+	if (withExpired.length === 0) return list;
+
+	const rebuilt = withExpired.map(([key, { text }]) => [key, banPart(parseBans(text).bans, nowMs)] as const);
+	return new Map([...list, ...rebuilt]);
 }
 
 export function networksIn(part: BanPart | undefined): readonly string[] {
@@ -29,17 +34,20 @@ export function networksIn(part: BanPart | undefined): readonly string[] {
 
 /** Returns the networks to add and to remove, or undefined if there are more than `limit` changes. */
 export function banChanges(before: BanList, after: BanList, limit: number) {
-	const [added, removed]: [string[], string[]] = [[], []];
+	const added: string[] = [];
+	const removed: string[] = [];
 
 	for (const key of new Set([...before.keys(), ...after.keys()])) {
 		if (before.get(key) === after.get(key)) continue;
+		// Networks that are still listed are deleted from `previous`, which leaves the removed ones.
 		const previous = new Set(networksIn(before.get(key)));
 		for (const network of networksIn(after.get(key))) if (!previous.delete(network)) added.push(network);
 		for (const network of previous) removed.push(network);
 		if (added.length + removed.length > limit) return undefined;
 	}
 
-	// A key that was written by hand may list the same network as another key.
+	// A key that was written by hand may list the same network as another key, so remove a network only if no key lists
+	// it any more.
 	const isStillBanned = (network: string) =>
 		[...after.values()].some(({ text }) => text.startsWith(`${network} `) || text.includes(`\n${network} `));
 	return { added, removed: removed.filter((network) => !isStillBanned(network)) };

@@ -15,7 +15,9 @@ import type { CertificateDependencies, CertificateSettings } from "./types.ts";
 export interface AcmeDependencies {
 	readonly settings: CertificateSettings["acme"];
 	readonly store: Store;
+	/** This balancer's local copies of the ordered certificates, by subject. */
 	readonly copies: Copies<OrderedCertificate>;
+	/** Certificates that were imported from another proxy. They are used until they are due for renewal. */
 	readonly imported: ImportedCertificates;
 	readonly runtime: CertificateDependencies;
 }
@@ -23,25 +25,32 @@ export interface AcmeDependencies {
 const stagingCaHash = shortHash(acmeDirectories.staging);
 
 /**
- * Provides certificates from an ACME CA. It fetches those that any balancer has ordered, and takes part in ordering new
- * ones.
+ * Provides certificates from an ACME CA. It fetches the certificates that any balancer has ordered from the KV store,
+ * and takes part in ordering new ones.
+ *
+ * A subject is what one certificate is ordered for: a host, a wildcard, or a domain together with its wildcard
+ * (`example.com,*.example.com`).
  */
 export class AcmeSource implements Source {
 	readonly #deps: AcmeDependencies;
+	/** A hash of the CA's directory URL, which identifies the CA in KV keys and in a certificate's `authority` field. */
 	readonly #ca: string;
 	/**
-	 * The subjects from `-acme-wildcards`. They are ordered even without a route, so that the first host does not have to
-	 * wait.
+	 * The subjects from `-acme-wildcards`. They are ordered even without a route, so that the first host in such a domain
+	 * does not have to wait for its certificate.
 	 */
 	readonly #domains: ReadonlySet<string>;
-	/** The hosts that were passed to `take` and have not been dropped. */
+	/** The hosts that were passed to `acquire` and have not been released. */
 	readonly #requestedHosts = new Set<string>();
 	/** The subjects to order certificates for. */
 	readonly #subjects = new Set<string>();
 	/** For each host whose stored certificate cannot be decrypted, the ID of that certificate. */
 	readonly #damaged = new Map<string, string>();
 	#ordering: { readonly orderer: Orderer; readonly sharing: KeySharing } | undefined;
-	/** Loaded lazily with the orderer, because it needs the Public Suffix List. */
+	/**
+	 * Explains why a certificate has not been issued. The function is loaded lazily with the orderer, because it needs
+	 * the large Public Suffix List.
+	 */
 	#orderProblem: typeof orderProblem | undefined;
 
 	constructor(deps: AcmeDependencies) {
@@ -52,6 +61,7 @@ export class AcmeSource implements Source {
 
 	take(host: string, nowMs: number): Finding {
 		const { store } = this.#deps;
+		// A host in a domain from `-acme-wildcards` shares that domain's certificate.
 		const subject = coveringDomainSubjects(host).find((each) => this.#domains.has(each)) ?? host;
 		const certificate = this.#bestCertificate(host, subject, nowMs);
 		this.#requestedHosts.add(host);
@@ -88,14 +98,17 @@ export class AcmeSource implements Source {
 	async work(sharing: KeySharing | undefined): Promise<void> {
 		const { settings, store, copies, imported, runtime } = this.#deps;
 
+		// Delete expired copies that no host needs any more.
 		for (const [host, { notAfterMs }] of copies.entries()) {
 			if (notAfterMs <= runtime.clock.nowMs() && !this.#requestedHosts.has(host) && !this.#domains.has(host))
 				await copies.set(host, undefined);
 		}
 
+		// The orderer uses the shared secret, so stop it if that has changed. It is restarted below.
 		if (this.#ordering?.sharing !== sharing) await this.close();
 		if (sharing === undefined) return;
 
+		// If the imported certificates have changed, decide again which hosts need an order.
 		if (await imported.update(sharing.secret, runtime.clock.nowMs()))
 			for (const host of this.#requestedHosts) this.take(host, runtime.clock.nowMs());
 		if (settings === undefined) return;
@@ -105,6 +118,7 @@ export class AcmeSource implements Source {
 			else this.#subjects.add(subject);
 		}
 
+		// Load the orderer only if it has work. That includes other balancers' orders, which are visible in the KV store.
 		const isOrderKey = (key: string) => key.startsWith(storeKeys.hosts) || key.startsWith(storeKeys.challenges);
 		const hasWork = () => this.#subjects.size > 0 || [...store.keys()].some(isOrderKey);
 		if (this.#ordering === undefined && hasWork()) {
@@ -127,23 +141,28 @@ export class AcmeSource implements Source {
 	}
 
 	/**
-	 * Returns the subject's certificate. Until that arrives, the host keeps one that was imported or ordered with
-	 * previous options. Certificates from the staging CA are the last resort.
+	 * Chooses the certificate to serve for a host. In order of preference, that is the subject's own certificate, the
+	 * longest-lasting other one that covers the host (imported, or ordered with previous options), and finally one from
+	 * the staging CA, which browsers do not trust. An expired certificate is returned only if all of them have expired.
 	 */
 	#bestCertificate(host: string, subject: string, nowMs: number) {
 		const { copies, imported } = this.#deps;
 		const ordered = [subject, host, ...coveringDomainSubjects(host)].flatMap((each) => copies.get(each) ?? []);
 		const trusted = ordered.filter(({ authority }) => authority !== stagingCaHash);
 		const byExpiry = [...trusted, imported.find(host) ?? []].flat().sort((a, b) => b.notAfterMs - a.notAfterMs);
-		const candidates = [...trusted.filter((each) => each === copies.get(subject)), ...byExpiry, ...ordered];
+
+		const forSubject = trusted.filter((each) => each === copies.get(subject));
+		const candidates = [...forSubject, ...byExpiry, ...ordered];
 		return candidates.find(({ notAfterMs }) => nowMs < notAfterMs) ?? candidates[0];
 	}
 
 	/**
-	 * Returns whether imported certificates cover a subject and are not yet due for renewal, so that no order is needed.
+	 * Returns whether a subject needs no order yet, because imported certificates cover it and are not due for renewal.
+	 * Once a certificate has been ordered for the subject, this is always false.
 	 */
 	#isImported(subject: string, nowMs: number): boolean {
 		const { copies, imported, store } = this.#deps;
+		// This record lists the names whose imported certificates must be replaced now; `*` stands for all names.
 		const due = store.get(storeKeys.dueImports) ?? {};
 		if (due["*"] === true) return false;
 
@@ -167,12 +186,14 @@ export class AcmeSource implements Source {
 		return parseHostRecord(this.#deps.store.get(storeKeys.host(host, this.#ca))).certificate;
 	}
 
+	/** Returns whether the KV store has a certificate for the host that should replace the local copy. */
 	#needsFetch(host: string): boolean {
 		const stored = this.#storedCertificate(host);
 		const copy = this.#deps.copies.get(host);
 		if (stored === undefined || stored.id === copy?.id || stored.id === this.#damaged.get(host)) return false;
 
-		// A CA that was last used long ago may have left an expired certificate behind.
+		// After a switch back to a CA that was last used long ago, its stored certificate may have expired. Do not replace
+		// a valid copy with it.
 		const nowMs = this.#deps.runtime.clock.nowMs();
 		if (stored.notAfterMs <= nowMs && nowMs < (copy?.notAfterMs ?? 0)) return false;
 		return !isNewerThan(copy, stored, this.#ca);
@@ -186,7 +207,8 @@ export class AcmeSource implements Source {
 		const { id, notBeforeMs, notAfterMs } = stored;
 		const key = storeKeys.certificate(host, this.#ca);
 		const pem = secret.open(await store.text(key), key);
-		// If the certificate was renewed just now, a record with its new ID will follow shortly.
+		// The ID may also differ because the certificate was renewed just now. In that case, a record with the new ID
+		// follows shortly and causes another fetch.
 		if (pem === undefined || shortHash(pem) !== id) this.#damaged.set(host, id);
 		else
 			await copies.set(host, {
