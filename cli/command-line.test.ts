@@ -81,7 +81,7 @@ describe("command line", () => {
 		[["join"], 1, "", /the ADDRESS/],
 		[["keyring"], 1, "", /exactly one of -install/],
 		[["keyring", "-list", "-relay-factor=6"], 1, "", /-relay-factor must be between 0 and 5 \(got 6\)/],
-		[["monitor", "-log-level=frob"], 1, "", /"frob" is not one of trace/],
+		[["monitor", "-log-level=frob"], 1, "", /invalid value "frob"; expected one of trace/],
 		[["operator", "raft", "remove-peer"], 1, "", /exactly one of -address and -id/],
 		[["reachability", "x"], 1, "", /options only/],
 		[["reachability", "-timeout=soon"], 1, "", /-timeout: "soon"/],

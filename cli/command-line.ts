@@ -68,7 +68,7 @@ const commands: Readonly<Record<string, CommandEntry>> = {
 	},
 	kv: { summary: "Read, write and restore keys", load: async () => (await import("./commands/kv.ts")).kv },
 	leave: {
-		summary: "Make the agent leave its pool and stop",
+		summary: "Make the agent leave the cluster and stop",
 		load: async () => (await import("./commands/pool/leave.ts")).leave,
 	},
 	lock: { summary: "Run a command under a lock", load: async () => (await import("./commands/lock.ts")).lock },
@@ -127,7 +127,7 @@ const commands: Readonly<Record<string, CommandEntry>> = {
 		load: async () => (await import("./commands/services.ts")).services,
 	},
 	snapshot: {
-		summary: "Save or restore the state",
+		summary: "Save or restore the cluster's state",
 		load: async () => (await import("./commands/snapshot.ts")).snapshot,
 	},
 	status: {
@@ -175,7 +175,7 @@ export async function runCommandLine(args: readonly string[], io: CommandIo = pr
 
 	if (name?.startsWith("-") === true) {
 		io.stderr(
-			`Error: option ${name} must come after the command, as in disco COMMAND ${name}. disco help -all lists all commands\n`,
+			`Error: option ${name} must come after the command, as in disco COMMAND ${name}. Run disco help -all to list all commands\n`,
 		);
 		return exitCodeUnknown;
 	}
@@ -183,13 +183,16 @@ export async function runCommandLine(args: readonly string[], io: CommandIo = pr
 	const entry = name !== undefined && Object.hasOwn(commands, name) ? commands[name] : undefined;
 	if (entry === undefined) {
 		if (name === undefined) io.stderr(await help());
-		else
-			io.stderr(mistypedCommandError("disco", name, commands) ?? `Error: unknown command "${name}"\n\n${await help()}`);
+		else {
+			const mistypedError = mistypedCommandError("disco", name, commands);
+			io.stderr(mistypedError ?? `Error: unknown command "${name}"\n\n${await help()}`);
+		}
 		return exitCodeUnknown;
 	}
 
 	try {
-		return await (await entry.load()).run(rest, io, `disco ${name}`);
+		const command = await entry.load();
+		return await command.run(rest, io, `disco ${name}`);
 	} catch (error) {
 		if (!(error instanceof DiscoError)) throw error;
 		io.stderr(errorLine(error));

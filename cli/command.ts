@@ -7,7 +7,7 @@ import { messageWithAdvice } from "./output/error-advice.ts";
 import { suggestCommand } from "./output/suggest-command.ts";
 import { outputWidth, wrapText } from "./output/wrap.ts";
 
-/** The parts of the process that a command may use. */
+/** The streams and environment that a command uses. They are injected, so that tests can replace them. */
 export interface CommandIo {
 	readonly stdout: (text: string | Uint8Array) => void;
 	readonly stderr: (text: string) => void;
@@ -33,7 +33,10 @@ export interface CommandEntry {
 }
 
 export interface Command {
-	/** Returns the exit code. A `DiscoError` becomes one line on stderr and exit code 1. */
+	/**
+	 * Runs the command and returns its exit code. `path` is the command's full name for help texts, such as
+	 * `disco kv get`. A thrown `DiscoError` becomes one line on stderr and exit code 1.
+	 */
 	run(args: readonly string[], io: CommandIo, path: string): Promise<number>;
 	/** The command's options, for shell completion. */
 	readonly flags?: FlagSpecs;
@@ -53,13 +56,17 @@ export function simpleCommand<const Specs extends FlagSpecs>(definition: {
 	/** Example command lines for the help. */
 	readonly examples?: readonly string[];
 	readonly flags: Specs;
-	/** Needed if an argument other than the first may begin with a dash, so that it is not read as an option. */
+	/**
+	 * Decides when words that begin with a dash are arguments rather than options, as in `kv put key -5`. Set it if an
+	 * argument other than the first may begin with a dash.
+	 */
 	readonly literal?: LiteralArguments;
 	readonly run: (parsed: ParsedFlags<Specs>, io: CommandIo) => Promise<number>;
 }): Command {
 	return {
 		flags: definition.flags,
 		async run(args, io, path) {
+			// Consul accepts options only before the arguments. By default, disco also accepts them afterwards.
 			const parsed = isCompatible(io)
 				? parseFlags(args, definition.flags)
 				: parseCommandLine(args, definition, (text) => io.stderr(`Warning: ${text}\n`));
@@ -99,7 +106,10 @@ export function helpText(
 
 const connectionFlags: FlagSpecs = clientFlags;
 
-/** Returns the command's own options, followed by those that nearly every command has. */
+/**
+ * Returns the option sections of the help: first the command's specific options, then the connection options that
+ * nearly every command has.
+ */
 function optionGroups(flags: FlagSpecs, width: number): readonly string[] {
 	const entries = Object.entries(flags);
 	const isConnectionFlag = ([name, spec]: (typeof entries)[number]) => connectionFlags[name] === spec;
@@ -119,16 +129,18 @@ function optionLines(flags: FlagSpecs, width: number): string {
 	return flagsHelp(flags)
 		.split("\n")
 		.map((line) => {
-			const [, before, text] = /^( {2}-.*? {2,}| {8,})(\S.*)$/.exec(line) ?? [];
-			if (before === undefined || text === undefined || line.length <= width) return `${line}\n`;
-			return `${before}${wrapText(text, { indent: " ".repeat(before.length), width }).trimStart()}`;
+			// Split the line into its first column (an option's name, or the indentation of a continued line) and its
+			// description.
+			const [, firstColumn, text] = /^( {2}-.*? {2,}| {8,})(\S.*)$/.exec(line) ?? [];
+			if (firstColumn === undefined || text === undefined || line.length <= width) return `${line}\n`;
+			return `${firstColumn}${wrapText(text, { indent: " ".repeat(firstColumn.length), width }).trimStart()}`;
 		})
 		.join("");
 }
 
 /**
- * Creates a group of commands. The first argument selects one; without an argument, the group prints its list and exits
- * with 1.
+ * Creates a group of commands, in which the first argument selects the subcommand. Without an argument, the group lists
+ * its subcommands and exits with 1.
  */
 export function commandGroup(about: string, commands: Readonly<Record<string, CommandEntry>>): Command {
 	return {
@@ -174,8 +186,9 @@ export function mistypedCommandError(
 	const typed = path === "disco" ? name : `${path} ${name}`;
 	if (suggestion === undefined) return undefined;
 
-	const listing = path === "disco" ? "disco help -all" : `${path} -h`;
-	return `Error: unknown command "${typed}"; ${suggestion}${suggestion.endsWith("?") ? "" : "."} ${listing} lists all commands\n`;
+	const helpCommand = path === "disco" ? "disco help -all" : `${path} -h`;
+	const sentence = suggestion.endsWith("?") ? suggestion : `${suggestion}.`;
+	return `Error: unknown command "${typed}"; ${sentence} Run ${helpCommand} to list all commands\n`;
 }
 
 /** Returns names and summaries in two columns. */
@@ -199,7 +212,7 @@ export function isCompatible({ env }: Pick<CommandIo, "env">): boolean {
 	return env["DISCO_COMPAT"] === "1";
 }
 
-/** Formats the error line that a failing command prints last. */
+/** Formats an error as the line that a failing command prints on stderr, with any advice added and passwords hidden. */
 export function errorLine(error: unknown): string {
 	return `Error: ${hidePasswords(messageWithAdvice(error))}\n`;
 }

@@ -2,7 +2,7 @@ import { writeSync } from "node:fs";
 import { DiscoError, errorCode } from "../lib/errors.ts";
 import type { CommandIo } from "./command.ts";
 
-/** Limits standard input to the same size as files. */
+/** The default limit for standard input, which is the same as the limit for files that commands read. */
 const stdinBytesMax = 64 * 1024 * 1024;
 
 /**
@@ -34,13 +34,14 @@ export const processIo: CommandIo = {
 	},
 };
 
+/** Writes all of the text to a file descriptor synchronously. */
 function writeAll(fd: number, text: string | Uint8Array): void {
 	let rest = typeof text === "string" ? Buffer.from(text) : text;
 	while (rest.length > 0) {
 		try {
 			rest = rest.subarray(writeSync(fd, rest));
 		} catch (error) {
-			// The non-blocking pipe is full, so wait a moment for its reader.
+			// The pipe is non-blocking and full, so sleep synchronously for 2 ms to let its reader catch up.
 			if (errorCode(error) === "EAGAIN") {
 				Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2);
 				continue;

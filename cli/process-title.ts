@@ -1,16 +1,17 @@
 import { hideSecretFields } from "../lib/api/verdict/hide-secrets.ts";
 
 /**
- * Returns the command line with its secrets hidden, or undefined if it contains none. This matters because all users of
- * the machine can see the command line in the process list while the command runs.
+ * Returns the command line with its secrets hidden, or undefined if it contains none. The caller uses it as the process
+ * title, because all users of the machine can see a running command's arguments in the process list.
  */
 export function titleWithoutSecrets(words: readonly string[]): string | undefined {
+	// Hide the values of secret options, and join tokens.
 	const hidden = (hideSecretFields(words) as readonly string[]).map((word) =>
 		word.replace(/(disco-join-\d+-)[\w-]+/, "$1<hidden>"),
 	);
 
-	// The second argument of `set-agent-token` is a secret, but no option marks it. Options may surround it, so all words
-	// after the first argument are hidden.
+	// In `set-agent-token TYPE TOKEN`, the secret is a positional argument. Options can appear before and after it, so
+	// hide every word that follows TYPE.
 	const commandAt = words.indexOf("set-agent-token");
 	const typeAt = words.findIndex((word, position) => position > commandAt && !word.startsWith("-"));
 	const setsToken = commandAt >= 0 && typeAt >= 0;

@@ -4,6 +4,7 @@ import { imageStopSignals } from "../lib/process/process-one.ts";
 interface StopSignals {
 	/** The abort reason is an `AbortError` whose message is the name of the process signal. */
 	readonly signal: AbortSignal;
+	/** Removes the signal handlers. */
 	release(): void;
 }
 
@@ -16,8 +17,9 @@ export function untilSignals(): StopSignals {
 }
 
 /**
- * Works like `untilSignals`, but for a command that runs child processes. Every common signal that would terminate the
- * process aborts instead, so that the command can stop its children first. Under `nohup`, SIGHUP is ignored.
+ * Works like `catchStopSignals`, but for a command that runs child processes. Every common signal that would terminate
+ * the process fires the abort signal instead, so that the command can stop its children first. Under `nohup`, SIGHUP is
+ * ignored.
  */
 export function untilFatalSignals(): StopSignals {
 	const fatal: readonly NodeJS.Signals[] = [

@@ -1,6 +1,10 @@
 import { DiscoError } from "../../lib/errors.ts";
 
-/** Describes what a watch reads. Each type corresponds to a blocking query of the API. */
+/**
+ * Describes the data that a watch monitors. Each type corresponds to a blocking query of the HTTP API: one KV key
+ * (`key`), all keys under a prefix (`keyprefix`), the list of services or nodes (`services`, `nodes`), the instances of
+ * one service (`service`), health checks (`checks`), or user events (`event`).
+ */
 export type WatchDefinition =
 	| { readonly type: "key"; readonly key: string }
 	| { readonly type: "keyprefix"; readonly prefix: string }

@@ -27,15 +27,15 @@ export interface FollowOptions {
 	 */
 	readonly handle: (change: WatchChange, signal: AbortSignal) => Promise<void>;
 	/**
-	 * Called after each failed query. `hasSucceeded` is true if an earlier query succeeded. Returning `stop` fails the
-	 * watch with the query's error.
+	 * Called after each failed query. `hasSucceeded` is true if an earlier query succeeded. Return `retry` to keep
+	 * watching, or `stop` to make the watch fail with the query's error.
 	 */
 	readonly onError: (failure: WatchFailure, hasSucceeded: boolean) => "retry" | "stop";
 }
 
 /**
- * Calls `handle` with the first result and with each result that differs from the previous one, until the signal is
- * aborted.
+ * Runs a blocking query in a loop until the signal is aborted. Calls `handle` with the first result, and with each
+ * result that differs from the previous one.
  */
 export async function followWatch(options: FollowOptions): Promise<void> {
 	const { client, definition, clock, random, signal } = options;
@@ -58,7 +58,10 @@ export async function followWatch(options: FollowOptions): Promise<void> {
 	}
 }
 
-/** Encodes a value as JSON on one line. KV flags above 2^53 keep every digit. */
+/**
+ * Encodes a value as JSON on one line. It uses our own encoder because a key's `Flags` can be a `bigint`, which
+ * `JSON.stringify` rejects.
+ */
 function encodeWatchResult(value: unknown): string {
 	return encodeJson(value as Encodable);
 }

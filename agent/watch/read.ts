@@ -3,8 +3,8 @@ import type { CheckStatus } from "../../lib/api/index.ts";
 import type { WatchDefinition } from "./definition.ts";
 
 /**
- * Reads the watched data once. The value has the fields that handlers receive as JSON. Throws the same errors as the
- * client's methods.
+ * Runs a watch's query once, and returns the value in the form that handlers receive as JSON. As in Consul, a missing
+ * key or an empty prefix is `null`. Throws the same errors as the client's methods.
  */
 export async function readWatched(
 	client: Client,
@@ -43,8 +43,8 @@ export async function readWatched(
 }
 
 /**
- * Returns the fields in the order of Consul's JSON, with an empty `Session` if the key is not locked, because handlers
- * may rely on both.
+ * Formats a KV pair for a handler. The fields are in Consul's order, and `Session` is present (but empty) even if the
+ * key is not locked, because handlers written for Consul may rely on both.
  */
 function toHandlerEntry(pair: {
 	readonly Key: string;

@@ -7,7 +7,7 @@ import type { Logger } from "../../lib/log/index.ts";
 import { signalGroup } from "../../lib/process/group.ts";
 import { startScript } from "../../lib/process/start-script.ts";
 
-/** Name of the event that announces a job. */
+/** The name of the user event with which `disco exec` announces a job. */
 export const execEvent = "_rexec";
 
 /** Payload of the event. It identifies the job's prefix in the KV store. */
@@ -18,19 +18,26 @@ export interface ExecAnnouncement {
 
 /** The job, stored as JSON at `PREFIX/SESSION/job`. */
 export interface ExecJob {
-	/** A command line for the shell. Empty if the job has a script. */
+	/** A command line for the shell. Empty if the job has `Args` or a `Script`. */
 	readonly Command?: string;
 	/** A program and its arguments, run without a shell. */
 	readonly Args?: readonly string[] | null;
-	/** A script in base64, which is run as a file. Consul's `exec` command omits the fields that it does not use. */
+	/**
+	 * A script in base64, which is written to a file and executed. Like the fields above, it can be missing, because
+	 * Consul's `exec` command omits the fields that it does not use.
+	 */
 	readonly Script?: string | null;
 	/** How long the sender waits for more output, in nanoseconds. */
 	readonly Wait: number;
 }
 
-/** Output is written in chunks of this size, at most `outputChunksMax` of them per job. The rest is dropped. */
+/**
+ * Output is written in chunks of up to this size. After `outputChunksMax` chunks, the rest of a job's output is
+ * dropped.
+ */
 const outputChunkBytes = 4 * 1024;
 const outputChunksMax = 4096;
+/** The maximum number of jobs that run at the same time. */
 const jobsMax = 8;
 const exitCodeNotStarted = 127;
 
@@ -40,6 +47,7 @@ const exitCodeNotStarted = 127;
  * that they are deleted with it. Runs only if `disable_remote_exec` is false.
  */
 export function createRemoteExec(deps: {
+	/** The address of this agent's HTTP API. */
 	readonly address: string;
 	/** TLS settings for an `https://` address. */
 	readonly tls?: ClientTls;
@@ -115,17 +123,24 @@ async function runJob(
 
 	const put = (name: string, value: string | Uint8Array) =>
 		client.kv.put(`${Prefix}/${Session}/${node}/${name}`, value, { acquire: Session });
+	// The write fails if the sender's session has ended, in which case the job must not run.
 	if (!(await put("ack", ""))) return;
 
 	let chunkCount = 0;
-	// Each chunk is written before the next one is read from the same stream, because the sender prints the chunks in the
-	// order of their names.
+	// The sender prints the chunks in the order of their names, so they are numbered with fixed-width hexadecimal
+	// numbers.
 	const exitCode = await runCommand(job, env, signal, async (outputChunk) => {
-		if (chunkCount < outputChunksMax) await put(`out/${(chunkCount++).toString(16).padStart(5, "0")}`, outputChunk);
+		if (chunkCount >= outputChunksMax) return;
+		const chunkName = (chunkCount++).toString(16).padStart(5, "0");
+		await put(`out/${chunkName}`, outputChunk);
 	});
 	await put("exit", String(exitCode));
 }
 
+/**
+ * Runs a job's script, program or command line, and returns its exit code. The next chunk of a stream is read only
+ * after `onOutput` has resolved.
+ */
 async function runCommand(
 	job: ExecJob,
 	env: Readonly<Record<string, string | undefined>>,
@@ -142,9 +157,9 @@ async function runCommand(
 		} else if (words.length === 0) words = ["/bin/sh", "-c", job.Command ?? ""];
 		const [program = "", ...args] = words;
 
-		// The agent may have started to shut down while the job was being read.
+		// Do not start the program if the agent began to shut down while the job was being read.
 		if (signal.aborted) return exitCodeNotStarted;
-		// The sender receives only the exit code, so the error is discarded.
+		// The sender can receive only an exit code, so the reason for a failed start is discarded.
 		const started = await startScript(program, args, { env }).catch(() => undefined);
 		if (started === undefined) return exitCodeNotStarted;
 

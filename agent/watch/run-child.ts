@@ -14,7 +14,7 @@ export interface HandlerCommand {
 	readonly shell: boolean;
 }
 
-/** Returns the program to start and its arguments. */
+/** Returns the program to start and its arguments. With `command.shell`, that program is the shell. */
 export function shellCommand(
 	command: HandlerCommand,
 	env: Readonly<Record<string, string | undefined>>,
@@ -44,6 +44,7 @@ export async function runHandlerCommand(options: {
 	const [program, args] = shellCommand(options.command, options.env);
 	if (program === "") throw handlerError("the handler has no command: the program name is empty");
 
+	// Wait for a free slot, because only a few child processes may be started at the same time.
 	const release = await processTurns.next();
 	if (signal.aborted) return release();
 
@@ -57,12 +58,13 @@ export async function runHandlerCommand(options: {
 		const handler = SupervisedProgram.adopt(script.child, jobStopSpec, nodeClock);
 		for (const stream of script.outputs) stream.on("data", (chunk: Buffer) => options.onOutput?.(chunk));
 
-		const { code, signal: name } = await waitOrStop(handler, signal);
+		const { code, signal: exitSignal } = await waitOrStop(handler, signal);
 		if (signal.aborted || code === 0) return;
-		throw handlerError(`handler ${program} exited with ${code === null ? `signal ${name}` : `code ${code}`}`);
+		const exitReason = code === null ? `signal ${exitSignal}` : `code ${code}`;
+		throw handlerError(`handler ${program} exited with ${exitReason}`);
 	} catch (error) {
 		if (error instanceof DiscoError) throw error;
-		// Node's own message would show the argument, which may be a secret.
+		// For an argument with a NUL byte, Node's own message would quote the argument, which may be a secret.
 		const hasNul = errorCode(error) === "ERR_INVALID_ARG_VALUE";
 		const reason = hasNul ? "an argument contains a NUL byte" : errorMessage(error);
 		throw handlerError(`handler ${program} cannot be started: ${reason}`);

@@ -10,6 +10,7 @@ export interface HttpHandler {
 	/** Timeout for the whole request and response. */
 	readonly timeoutMs: number;
 	readonly headers: Readonly<Record<string, readonly string[]>>;
+	/** Whether to verify the server's TLS certificate. */
 	readonly verify: boolean;
 }
 
@@ -42,6 +43,7 @@ export async function sendToHandler(
 	try {
 		const response = await sendRequest(url, { method, headers, body, verifies, timeoutMs, signal: limit.signal });
 		status = response.statusCode ?? 0;
+		// Discard the body and ignore errors in it, because only the status matters.
 		response.on("error", () => response.destroy()).resume();
 	} catch (error) {
 		if (signal.aborted) return;

@@ -17,7 +17,7 @@ import { outputWidth } from "../output/wrap.ts";
 import { watchConfig } from "./agent/config-watch.ts";
 import { openLogFile } from "./agent/log-file.ts";
 
-const about = `Run an agent until it receives SIGINT or SIGTERM. Options take precedence over configuration files, and -hcl over both.`;
+const about = `Run an agent until it receives SIGINT or SIGTERM. Options override configuration files, and -hcl overrides both.`;
 const examples = [
 	"disco agent -dev",
 	"disco agent -server -bootstrap -data-dir /var/lib/disco",
@@ -43,6 +43,7 @@ export async function runAgent(
 	const host = { hostName: hostname(), env: io.env };
 	const configWatcher = watchConfig(configPaths(args, io.env));
 	const config = loadAgentConfig(args, host);
+	// There is no configuration if the arguments ask for help.
 	if (config === undefined) {
 		io.stdout(helpText(`${path} [options]`, { about, examples, flags: agentFlags }, outputWidth(io)));
 		return 0;
@@ -66,7 +67,8 @@ export async function runAgent(
 		syslog?.write(line);
 	});
 
-	// With JSON logs, standard output must contain nothing else.
+	// Prints text that is not a log line. It is skipped with JSON logs, because standard output must then contain only
+	// JSON, and when disco-edge asks for quiet output.
 	const printPlain = (text: string) => {
 		if (config.log.format === "text" && !io.env[edgeQuietVariable]) io.stdout(text);
 	};
@@ -80,13 +82,17 @@ export async function runAgent(
 		onIdentity: (nodeId) => printPlain(banner(config, nodeId)),
 	}).catch((error: unknown) => {
 		if (errorCode(error) === "LOG_CLOSED") return undefined;
-		// The process does not always exit by itself, and its supervisor would then not notice the failure.
+		// After a failed start, open handles can keep the process alive, so that its supervisor would not notice the
+		// failure. Force an exit.
 		setTimeout(() => process.exit(), exitDelayMs);
 		throw error;
 	});
 
-	// A signal interrupted the startup while the replicated log was waiting for etcd.
-	if (running === undefined) return (await signals.first) === "SIGTERM" && !config.compat ? 0 : 1;
+	// `LOG_CLOSED` means that a signal interrupted the startup while the replicated log was waiting for etcd.
+	if (running === undefined) {
+		const isCleanStop = (await signals.first) === "SIGTERM" && !config.compat;
+		return isCleanStop ? 0 : 1;
+	}
 
 	try {
 		await onReady(running);
@@ -110,7 +116,8 @@ export async function runAgent(
 	configWatcher.stop();
 	logFile?.close();
 	syslog?.close();
-	// Shutdown has a time limit; anything that still hangs must not keep the process alive.
+	// Shutdown has a time limit, so some work may still be pending. Exit explicitly, so that it cannot keep the process
+	// alive.
 	process.exit(exitCode);
 }
 

@@ -26,7 +26,7 @@ export const connect = simpleCommand({
 	flags: {
 		listen: {
 			kind: "list",
-			usage: "Address to listen on for the next -service (default host: 127.0.0.1); may be repeated",
+			usage: "Address to listen on for the next -service (default host: 127.0.0.1); can be repeated",
 			placeholder: "address:port",
 		},
 		service: { kind: "list", usage: "Service for the preceding -listen", placeholder: "name" },
@@ -76,14 +76,16 @@ export const connect = simpleCommand({
 						io.stdout(`${route.listen.host}:${proxy.port} -> ${route.service.text}\n`);
 					};
 
+					// The port is opened only once the service's instances are known.
 					await followService({ client, route, balancer, read, io, signal: shutdown.signal, onFirst: open });
 				});
-				// The first failure closes all ports.
+				// These promises run until shutdown. If one of them fails, the `finally` block closes all ports.
 				await Promise.all(started);
 			} finally {
 				shutdown.abort();
 				const graceMs = values.grace ?? graceMsDefault;
-				// A second signal cuts the grace period short.
+				// After a signal, open connections get a grace period, which a second signal cuts short. After an error, they
+				// get none.
 				const secondSignal = untilSignals();
 				signals.release();
 				await Promise.all(
@@ -98,9 +100,11 @@ export const connect = simpleCommand({
 	},
 });
 
+/** A local port and the service to which its connections are forwarded. */
 interface Route {
 	readonly listen: { readonly host: string; readonly port: number };
 	readonly service: {
+		/** The service as the user wrote it, for messages. */
 		readonly text: string;
 		readonly name: string;
 		readonly tag?: string | undefined;
@@ -114,13 +118,15 @@ function parseRoutes(inOrder: readonly { readonly name: string; readonly text: s
 	let listen: string | undefined;
 	for (const { name, text } of inOrder) {
 		if (name !== "listen" && name !== "service") continue;
-		const expectsService = listen !== undefined;
-		if ((name === "listen") === expectsService) {
+
+		const expectedName = listen === undefined ? "listen" : "service";
+		if (name !== expectedName) {
 			throw new DiscoError(
 				"FLAG_VALUE_INVALID",
 				`option -${name} ${text}: each -listen must be followed by exactly one -service`,
 			);
 		}
+
 		if (name === "listen") listen = text;
 		else {
 			routes.push({ listen: parseListen(listen ?? ""), service: parseService(text) });
@@ -134,11 +140,15 @@ function parseRoutes(inOrder: readonly { readonly name: string; readonly text: s
 	return routes;
 }
 
+/** Parses `PORT`, `:PORT`, `HOST:PORT` or `[IPV6]:PORT`. The default host is 127.0.0.1. */
 function parseListen(text: string): Route["listen"] {
 	const match = /^(?:(?:\[([0-9A-Fa-f:.%\w]+)\]|([^:[\]]*)):)?(\d{1,5})$/.exec(text);
 	const port = Number(match?.[3]);
 	if (match === null || port > 65_535) {
-		throw new DiscoError("FLAG_VALUE_INVALID", `option -listen: "${text}" is not ADDRESS:PORT, such as 127.0.0.1:6379`);
+		throw new DiscoError(
+			"FLAG_VALUE_INVALID",
+			`option -listen: invalid value "${text}"; expected ADDRESS:PORT, such as 127.0.0.1:6379`,
+		);
 	}
 	return { host: match[1] ?? (match[2] || "127.0.0.1"), port };
 }
@@ -146,7 +156,10 @@ function parseListen(text: string): Route["listen"] {
 function parseService(text: string): Route["service"] {
 	const match = /^(?:([\w=:.-]+)\.)?([\w-]+)(?:@([\w.-]+))?$/.exec(text);
 	if (match === null) {
-		throw new DiscoError("FLAG_VALUE_INVALID", `option -service: "${text}" is not [TAG.]NAME[@DATACENTER]`);
+		throw new DiscoError(
+			"FLAG_VALUE_INVALID",
+			`option -service: invalid value "${text}"; expected [TAG.]NAME[@DATACENTER]`,
+		);
 	}
 	const [, tag, name = "", datacenter] = match;
 	return {
@@ -158,8 +171,8 @@ function parseService(text: string): Route["service"] {
 }
 
 /**
- * Keeps the balancer up to date until the signal is aborted. While the agent is unavailable, the last known instances
- * stay in use.
+ * Watches a service and passes its instances to the balancer until the signal is aborted. `onFirst` is called after the
+ * first response. While the agent is unavailable, the last known instances stay in use.
  */
 async function followService(options: {
 	readonly client: Client;
@@ -188,7 +201,8 @@ async function followService(options: {
 			signal,
 			backoff: { maxMs: 10_000 },
 			onError({ error, retryInMs }) {
-				// If the first request fails with an error that a retry cannot fix, it is a user error.
+				// Before the first response, an error that a retry cannot fix (such as a wrong token) is probably the user's
+				// mistake, so stop.
 				if (!error.retryable && !listening) return "stop";
 				if (refusals.isNews(text, error))
 					io.stderr(`${text}: ${error.message}; retrying in ${Math.ceil(retryInMs / 1000)} s\n`);
@@ -207,8 +221,8 @@ async function followService(options: {
 }
 
 /**
- * Returns a function that prints a line on stderr. It skips lines that follow too soon, and appends their count to the
- * next printed line.
+ * Returns a function that prints at most one line on stderr per `reportIntervalMs`. Other lines are skipped, and their
+ * count is appended to the next printed line.
  */
 function createThrottledPrinter(io: CommandIo): (line: string) => void {
 	let printedAtMs = Number.NEGATIVE_INFINITY;

@@ -79,8 +79,8 @@ and the log at debug level. KV values are not included; passwords and tokens are
 type Files = Readonly<Record<string, Uint8Array>>;
 
 /**
- * Reads a response and hides its secrets. An error becomes the file's content, because a partial archive is better than
- * none.
+ * Fetches an API path and hides the secrets in the response. If the request fails, the error message becomes the file's
+ * content, because a partial archive is better than none.
  */
 async function readEndpoint(client: Client, path: string): Promise<Uint8Array> {
 	try {
@@ -91,7 +91,9 @@ async function readEndpoint(client: Client, path: string): Promise<Uint8Array> {
 	}
 }
 
-/** Hides the secrets in a response body. A body that is not JSON is an error message. */
+/**
+ * Hides the secrets in a response body. A body that is not JSON, such as an error message, is treated as plain text.
+ */
 function withoutSecrets(body: string): string {
 	try {
 		return JSON.stringify(hideSecretFields(JSON.parse(body)), null, 2);
@@ -100,6 +102,7 @@ function withoutSecrets(body: string): string {
 	}
 }
 
+/** Runs the checks of `disco doctor`, and returns its findings as JSON. */
 async function readFindings(client: Client): Promise<Uint8Array> {
 	const verdict = await gatherVerdict(client, {
 		nowMs: Date.now,
@@ -117,6 +120,7 @@ async function readAllEndpoints(client: Client): Promise<Files> {
 	return Object.fromEntries(read);
 }
 
+/** Samples the metrics repeatedly. Each file is named after its offset in seconds, such as `metrics/0002s.json`. */
 async function readMetrics(client: Client, durationMs: number, intervalMs: number): Promise<Files> {
 	const files: Record<string, Uint8Array> = {};
 	for (let atMs = 0; atMs < durationMs; atMs += intervalMs) {
@@ -152,6 +156,7 @@ async function followLog(client: Client, durationMs: number): Promise<Uint8Array
 	return Buffer.from(hideSecrets(Buffer.concat(chunks).toString("utf8")));
 }
 
+/** Writes the files as a .tar.gz archive. It uses a temporary file, so that a failure leaves no incomplete archive. */
 async function writeArchive(output: string, files: Files): Promise<void> {
 	const entries = Object.entries(files).map(([name, content]) => ({ name, pieces: [content] }));
 	const archive = await promisify(gzip)(Buffer.concat([...encodeTar(entries, Date.now())]));

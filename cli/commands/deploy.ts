@@ -21,6 +21,8 @@ It needs only access to Docker, where it finds disco-edge or disco-all. With -ht
 		...runFlags,
 	},
 	async run({ values, rest: services }, io) {
+		// `disco deploy` starts a second copy of itself with -serve inside disco's container, and sends it calls over
+		// standard input.
 		if (values.serve !== undefined) return serveTunnel(values.serve, io).then(() => 0);
 
 		const choices = {

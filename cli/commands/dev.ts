@@ -10,7 +10,7 @@ export const dev = simpleCommand({
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const exitCode = await runDev(parseDevOptions(values, io.env["PATH"]), io);
-		// Connections that browsers keep open would delay the exit.
+		// Exit explicitly, because connections that browsers keep open would keep the process alive.
 		process.exit(exitCode);
 	},
 });

@@ -50,7 +50,7 @@ const types: readonly RecordType[] = ["A", "AAAA", "CNAME", "MX", "NS", "PTR", "
 function parseQueryType(text: string): RecordType {
 	const type = text.toUpperCase();
 	if (type === "ANY" || types.some((known) => known === type)) return type as RecordType;
-	throw new DiscoError("ARGUMENT_INVALID", `TYPE "${text}" is not one of ${[...types, "ANY"].join(", ")}`);
+	throw new DiscoError("ARGUMENT_INVALID", `invalid TYPE "${text}"; expected one of ${[...types, "ANY"].join(", ")}`);
 }
 
 interface Server {
@@ -65,6 +65,7 @@ interface DnsConfig {
 	readonly udpAnswerLimit: number;
 }
 
+/** The address to query if the agent listens on all interfaces. */
 const loopbackForWildcard: Readonly<Record<string, string>> = { "0.0.0.0": "127.0.0.1", "::": "::1", "[::]": "::1" };
 
 async function readDnsConfig(client: Client): Promise<DnsConfig> {
@@ -80,12 +81,15 @@ async function readDnsConfig(client: Client): Promise<DnsConfig> {
 	};
 }
 
+/** Parses `IP`, `IP:PORT` or `[IPV6]:PORT`, where `localhost` stands for 127.0.0.1. The default port is 53. */
 function parseServer(text: string): Server {
-	const parts = /^(.+?)(?::(\d{1,5}))?$/.exec(
-		text.replace(/^\[(.+)\]/, "$1").replace(/^localhost(?=:|$)/, "127.0.0.1"),
-	);
-	const ip = isIP(text) === 0 ? parts?.[1] : text;
-	const port = isIP(text) === 0 && parts?.[2] !== undefined ? Number(parts[2]) : 53;
+	const normalized = text.replace(/^\[(.+)\]/, "$1").replace(/^localhost(?=:|$)/, "127.0.0.1");
+	const parts = /^(.+?)(?::(\d{1,5}))?$/.exec(normalized);
+
+	// The last group of a bare IPv6 address must not be mistaken for a port.
+	const isBareIp = isIP(text) !== 0;
+	const ip = isBareIp ? text : parts?.[1];
+	const port = !isBareIp && parts?.[2] !== undefined ? Number(parts[2]) : 53;
 
 	if (ip === undefined || isIP(ip) === 0 || port < 1 || port > 65_535) {
 		throw new DiscoError(
@@ -96,10 +100,14 @@ function parseServer(text: string): Server {
 	return { host: ip, port };
 }
 
-/** A decoded DNS reply. dns-packet returns `rcode` without declaring it. */
+/**
+ * A decoded DNS reply. `rcode` is added here because dns-packet returns it, but leaves it out of its type declarations.
+ */
 type Reply = DecodedPacket & { readonly rcode?: string; readonly sizeBytes: number; readonly elapsedMs: number };
 
 const timeoutMs = 5_000;
+const recursionDesiredFlag = 0x0100;
+const headerBytes = 12;
 
 function sendQuery({ host, port }: Server, name: string, type: string, ednsBytes: number | undefined): Promise<Reply> {
 	const id = 1 + Math.floor(Math.random() * 65_535);
@@ -121,7 +129,7 @@ function sendQuery({ host, port }: Server, name: string, type: string, ednsBytes
 	const packet = encode({
 		type: "query",
 		id,
-		flags: 0x0100,
+		flags: recursionDesiredFlag,
 		questions: [{ type: type as RecordType, name }],
 		additionals,
 	});
@@ -149,7 +157,8 @@ function sendQuery({ host, port }: Server, name: string, type: string, ednsBytes
 		);
 		socket.on("error", (error) => finish(new DiscoError("DNS_FAILED", `${host}:${port}: ${error.message}`)));
 		socket.on("message", (reply) => {
-			if (reply.length >= 12 && reply.readUInt16BE(0) === id) finish(undefined, reply);
+			// Ignore packets that are not a reply to our query.
+			if (reply.length >= headerBytes && reply.readUInt16BE(0) === id) finish(undefined, reply);
 		});
 		socket.send(packet, port, host);
 	});
@@ -190,8 +199,8 @@ function formatRecordData(data: unknown): string {
 }
 
 /**
- * Explains for each instance why it is or is not in the answer. Names that are not service names get no explanation,
- * except for a hint if the query was refused.
+ * Explains for each instance why it is or is not in the answer. Other names than those of services get no explanation,
+ * only a hint if the server refused the query.
  */
 async function explainAnswer(
 	client: Client,
@@ -232,7 +241,7 @@ async function explainAnswer(
 	const truncationNote =
 		answerCount > 0 && answerCount < eligibleCount
 			? paragraph(
-					`${answerCount} of ${eligibleCount}: without EDNS an answer has at most ${config.udpAnswerLimit} records (dns_config.udp_answer_limit), chosen at random; ` +
+					`the answer contains only ${answerCount} of ${eligibleCount} instances: without EDNS, an answer has at most ${config.udpAnswerLimit} records (dns_config.udp_answer_limit), chosen at random; ` +
 						"duplicate addresses appear once",
 				)
 			: "";
@@ -257,7 +266,10 @@ function formatRowsWithReasons(
 		.join("");
 }
 
-/** Parses `[tag.]service.service[.datacenter].domain` and `_service._tag...`. */
+/**
+ * Parses `[TAG.]NAME.service[.DATACENTER].DOMAIN`, or the RFC 2782 form `_NAME._TAG.service[.DATACENTER].DOMAIN`, in
+ * which `_tcp` means no tag. Returns undefined for any other name.
+ */
 function parseServiceName(
 	name: string,
 	domain: string,
@@ -266,11 +278,12 @@ function parseServiceName(
 	if (!lower.endsWith(`.${domain.toLowerCase()}`)) return undefined;
 
 	const labels = lower.slice(0, -domain.length - 1).split(".");
-	const at = labels.lastIndexOf("service");
-	if (at < 1 || labels.length > at + 2) return undefined;
+	const serviceIndex = labels.lastIndexOf("service");
+	// "service" needs a name before it, and can be followed only by a datacenter.
+	if (serviceIndex < 1 || labels.length > serviceIndex + 2) return undefined;
 
-	const left = labels.slice(0, at);
-	const datacenter = labels[at + 1] ?? "";
+	const left = labels.slice(0, serviceIndex);
+	const datacenter = labels[serviceIndex + 1] ?? "";
 	const [first = "", second = ""] = left;
 	if (left.length === 2 && first.startsWith("_") && second.startsWith("_")) {
 		return { service: first.slice(1), tag: second === "_tcp" ? "" : second.slice(1), datacenter };

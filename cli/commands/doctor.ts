@@ -25,7 +25,7 @@ same between versions, and a safe next step. The exit code is 0 when nothing is 
 		},
 		certificate: {
 			kind: "list",
-			usage: "Also check the validity period of this certificate; may be repeated",
+			usage: "Also check the validity period of this certificate; can be repeated",
 			placeholder: "file",
 		},
 		...formatFlags,
@@ -50,10 +50,13 @@ same between versions, and a safe next step. The exit code is 0 when nothing is 
 		if (json) {
 			io.stdout(jsonText(findingsJson(findings)));
 			if (unchecked !== "") io.stderr(unchecked);
-		} else if (unchecked === "")
+		} else if (unchecked === "") {
 			io.stdout(findings.length === 0 ? "Nothing is wrong.\n" : formatFindings(findings, width));
-		else
-			io.stdout(`${findings.length === 0 ? "No problem was found.\n" : formatFindings(findings, width)}\n${unchecked}`);
+		} else {
+			// Some checks could not run, so do not claim that nothing is wrong.
+			const report = findings.length === 0 ? "No problem was found.\n" : formatFindings(findings, width);
+			io.stdout(`${report}\n${unchecked}`);
+		}
 
 		return findings.length === 0 ? 0 : exitCodeProblemsFound;
 	},

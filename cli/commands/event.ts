@@ -9,9 +9,17 @@ export const event = simpleCommand({
   disco event -name=deploy 1.2.3`,
 	flags: {
 		name: { kind: "string", usage: "Name of the event; required" },
-		node: { kind: "string", usage: "Send only to nodes whose name matches", placeholder: "regex" },
-		service: { kind: "string", usage: "Send only to nodes with a service whose name matches", placeholder: "regex" },
-		tag: { kind: "string", usage: "Send only to nodes whose -service has a matching tag", placeholder: "regex" },
+		node: { kind: "string", usage: "Send only to nodes whose name matches this pattern", placeholder: "regex" },
+		service: {
+			kind: "string",
+			usage: "Send only to nodes with a service whose name matches this pattern",
+			placeholder: "regex",
+		},
+		tag: {
+			kind: "string",
+			usage: "Send only to nodes where the service from -service has a tag that matches this pattern",
+			placeholder: "regex",
+		},
 		datacenter: { kind: "string", usage: "Datacenter to use (default: the agent's own)", placeholder: "name" },
 		...clientFlags,
 	},

@@ -13,6 +13,10 @@ const renewIntervalMs = 7_000;
 /** Interval between polls for new output. */
 const pollIntervalMs = 100;
 
+/**
+ * Runs a command on other agents. It stores the job in the KV store and announces it with an event. Each agent then
+ * writes an acknowledgement, its output and its exit code next to the job.
+ */
 export const exec = simpleCommand({
 	usage: "[options] COMMAND ... or -",
 	about: `Run a command on every agent that allows it (disable_remote_exec = false) and print the output. With -, the command is a
@@ -20,11 +24,19 @@ script on standard input. The exit code is 2 if the command failed on any agent.
 
   disco exec -service=web uptime`,
 	flags: {
-		node: { kind: "string", usage: "Run only on nodes whose name matches", placeholder: "regex" },
+		node: { kind: "string", usage: "Run only on nodes whose name matches this pattern", placeholder: "regex" },
 		prefix: { kind: "string", usage: "Prefix of the keys that carry the job (default: _rexec)" },
-		service: { kind: "string", usage: "Run only on nodes with a service whose name matches", placeholder: "regex" },
+		service: {
+			kind: "string",
+			usage: "Run only on nodes with a service whose name matches this pattern",
+			placeholder: "regex",
+		},
 		shell: { kind: "bool", usage: "Run the command with a shell (default: true)" },
-		tag: { kind: "string", usage: "Run only on nodes whose -service has a matching tag", placeholder: "regex" },
+		tag: {
+			kind: "string",
+			usage: "Run only on nodes where the service from -service has a tag that matches this pattern",
+			placeholder: "regex",
+		},
 		verbose: { kind: "bool", usage: "Print each step" },
 		wait: { kind: "duration", usage: "Stop after this time without new output (default: 2s)" },
 		"wait-repl": {
@@ -42,9 +54,10 @@ script on standard input. The exit code is 2 if the command failed on any agent.
 
 		const waitMs = values.wait ?? 2_000;
 		const script = rest[0] === "-" ? (await io.stdin()).toString("base64") : null;
+		const usesShell = values.shell !== false;
 		const job: ExecJob = {
-			Command: script === null && values.shell !== false ? rest.join(" ") : "",
-			Args: script === null && values.shell === false ? rest : null,
+			Command: script === null && usesShell ? rest.join(" ") : "",
+			Args: script === null && !usesShell ? rest : null,
 			Script: script,
 			Wait: waitMs * 1_000_000,
 		};
@@ -54,6 +67,7 @@ script on standard input. The exit code is 2 if the command failed on any agent.
 
 		return withClient(values, io, async (client) => {
 			const prefix = values.prefix ?? "_rexec";
+			// The job's keys are locked by this session, so they are deleted even if this process is killed.
 			const session = await client.session.create({ Name: "disco exec", TTL: sessionTtl, Behavior: "delete" });
 			const dir = `${prefix}/${session}/`;
 			const renewTimer = setInterval(() => void client.session.renew(session).catch(() => undefined), renewIntervalMs);
@@ -84,7 +98,10 @@ script on standard input. The exit code is 2 if the command failed on any agent.
 	},
 });
 
-/** Prints the agents' output until none has arrived for a while. */
+/**
+ * Prints the agents' output until none has arrived for `waitMs`, and returns the command's exit code. The keys below
+ * `dir` are `NODE/ack`, `NODE/out/CHUNK` and `NODE/exit`.
+ */
 async function collectOutput(
 	client: Client,
 	dir: string,
@@ -97,6 +114,7 @@ async function collectOutput(
 ): Promise<number> {
 	const { io, waitMs, signal } = options;
 	const seen = new Set<string>();
+	const reportedNodes = new Set<string>();
 	const acknowledged = new Set<string>();
 	const exitCodes = new Map<string, string>();
 	let quietSince = performance.now();
@@ -106,8 +124,11 @@ async function collectOutput(
 		for (const pair of (await client.kv.list(dir)).value) {
 			if (seen.has(pair.Key)) continue;
 			seen.add(pair.Key);
+
 			const [node = "", kind] = pair.Key.slice(dir.length).split("/");
+			// The key of the job itself has no second part.
 			if (kind === undefined) continue;
+
 			quietSince = performance.now();
 			if (kind === "ack") {
 				acknowledged.add(node);
@@ -117,14 +138,15 @@ async function collectOutput(
 		}
 
 		for (const [node, code] of exitCodes) {
-			if (seen.has(`reported ${node}`)) continue;
-			seen.add(`reported ${node}`);
+			if (reportedNodes.has(node)) continue;
+			reportedNodes.add(node);
 			io.stdout(`==> ${node}: finished with exit code ${code}\n`);
 		}
 
 		// Wait twice as long while a command is still running, because it may print nothing for some time.
 		const quietMsMax = acknowledged.size > exitCodes.size ? waitMs * 2 : waitMs;
-		// Give up only after a read that started past the deadline, so that no output is lost if this process was paused.
+		// Measure up to the start of the last poll, not up to now. Otherwise, if this process was suspended after the poll,
+		// it would give up without reading the output that arrived in the meantime.
 		if (polledAt - quietSince >= quietMsMax) break;
 		await sleep(pollIntervalMs);
 	}

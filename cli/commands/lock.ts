@@ -23,7 +23,10 @@ if the lock is lost. Its environment contains CONSUL_LOCK_HELD=true.
   disco lock -n=3 -timeout=10s jobs/crawl ./crawl`,
 	flags: {
 		"child-exit-code": { kind: "bool", usage: "Exit with 2 if the command fails" },
-		"monitor-retry": { kind: "int", usage: "Attempts to check the lock before it counts as lost (default: 3)" },
+		"monitor-retry": {
+			kind: "int",
+			usage: "Number of retries when checking the lock fails, before it is considered lost (default: 3)",
+		},
 		n: { kind: "int", usage: "Number of commands that may run at the same time (default: 1)" },
 		name: { kind: "string", usage: "Name of the session (default: derived from the program's name)" },
 		"pass-stdin": { kind: "bool", usage: "Pass standard input to the command" },
@@ -53,6 +56,7 @@ if the lock is lost. Its environment contains CONSUL_LOCK_HELD=true.
 
 		const run = async (client: Client) => {
 			const signals = untilFatalSignals();
+			// -timeout=0 means no timeout.
 			const timeoutMs = values.timeout || undefined;
 			const limit = timeoutMs === undefined ? undefined : createTimeoutSignal(signals.signal, timeoutMs);
 
@@ -68,6 +72,7 @@ if the lock is lost. Its environment contains CONSUL_LOCK_HELD=true.
 					tell,
 				});
 				limit?.end();
+				// The wait was aborted, either by a signal or by the timeout.
 				if (held === undefined) {
 					if (signals.signal.aborted) return 0;
 					throw new DiscoError(
@@ -112,13 +117,15 @@ async function runUntilAborted(
 	const [file, args] = shellCommand(command, io.env);
 	const env = { ...io.env, CONSUL_LOCK_HELD: "true", DISCO_LOCK_HELD: "true" };
 
-	// A separate process group can be killed as a whole, but only our own group may read from the terminal.
+	// Run the command in its own process group, so that all of its processes can be killed together. That is not possible
+	// with -pass-stdin, because only our process group may read from the terminal.
 	const hasOwnGroup = !command.passStdin;
 	const spec = {
 		...jobStopSpec,
 		file,
 		args,
 		env,
+		// `SupervisedProgram` starts a separate process group if `shell` is set.
 		shell: hasOwnGroup,
 		stdin: hasOwnGroup ? "ignore" : "inherit",
 	} as const;
@@ -126,11 +133,14 @@ async function runUntilAborted(
 		throw new DiscoError("CHILD_FAILED", `${file} cannot be started: ${describeFileError(error)}`);
 	});
 
+	// The watchdog is a separate process that stops the command if we are killed. A negative PID addresses the whole
+	// group.
 	const releaseWatchdog = startWatchdog(hasOwnGroup ? -job.pid : job.pid, jobStopSpec.killTimeoutMs, ({ message }) =>
 		io.stderr(`Warning: the command will keep running if disco lock is killed: ${message}\n`),
 	);
 
-	// Ctrl-Z would suspend only the renewal of the lock, while a job in another process group would keep running.
+	// Ctrl-Z would suspend this process, which renews the lock, but not the command in its own process group. The command
+	// would then keep running without the lock, so ignore Ctrl-Z.
 	const refuseSuspension = () => io.stderr("Warning: disco lock cannot be suspended while it holds the lock\n");
 	if (hasOwnGroup) process.on("SIGTSTP", refuseSuspension);
 

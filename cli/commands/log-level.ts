@@ -24,6 +24,9 @@ agent.raft, and includes the modules below it. MODULE= removes the module's own 
 	},
 });
 
+/**
+ * Parses arguments such as `debug`, which sets the general level, and `agent.http=debug`, which sets a module's level.
+ */
 function parseLevels(words: readonly string[]): {
 	readonly general: string;
 	readonly modules: Readonly<Record<string, string>>;
@@ -37,7 +40,7 @@ function parseLevels(words: readonly string[]): {
 		if (parseLogLevel(level) === undefined && !clearsModule)
 			throw new DiscoError(
 				"ARGUMENT_INVALID",
-				`"${level}" is not a level; use one of ${logLevels.join(", ")}, or MODULE=LEVEL`,
+				`invalid log level "${level}"; expected one of ${logLevels.join(", ")}, or MODULE=LEVEL`,
 			);
 
 		if (name === undefined) general = level;

@@ -25,7 +25,7 @@ export const login = simpleCommand({
 token there; run it on any server of a secure cluster, with access to the data directory.
 
 With -method, exchange a credential from another system, such as a JWT, for a token. The token's secret is written to a file that only you can read; other
-commands use it with -token-file. "disco logout" deletes the token.`,
+commands use it with -token-file. Run "disco logout" to delete the token.`,
 	examples: [
 		"disco login -docker",
 		"disco login -server",
@@ -33,11 +33,15 @@ commands use it with -token-file. "disco logout" deletes the token.`,
 	],
 	flags: {
 		docker: { kind: "bool", usage: "Use the token of the disco-edge container" },
-		container: { kind: "string", usage: "Name of that container (default: disco)", placeholder: "name" },
+		container: {
+			kind: "string",
+			usage: "Name of the disco-edge container, for -docker (default: disco)",
+			placeholder: "name",
+		},
 		server: { kind: "bool", usage: "Get a management token from the server on this machine" },
 		"data-dir": {
 			kind: "string",
-			usage: "Data directory of that server (default: the one that disco cluster join uses)",
+			usage: "Data directory of the server, for -server (default: the one that disco cluster join uses)",
 			placeholder: "dir",
 		},
 		method: { kind: "string", usage: "Name of the auth method", placeholder: "name" },
@@ -47,7 +51,7 @@ commands use it with -token-file. "disco logout" deletes the token.`,
 			placeholder: "file",
 		},
 		"token-sink-file": { kind: "string", usage: "File to write the token's secret to", placeholder: "file" },
-		meta: { kind: "list", usage: "Metadata of the login, as name=value; may be repeated", placeholder: "name=value" },
+		meta: { kind: "list", usage: "Metadata of the login, as name=value; can be repeated", placeholder: "name=value" },
 		type: { kind: "string", usage: "Type of the auth method", placeholder: "type", hidden: true },
 		...awsFlags,
 		...serverFlags,
@@ -82,6 +86,7 @@ commands use it with -token-file. "disco logout" deletes the token.`,
 	},
 });
 
+/** Fails if any option other than `mode` and the listed `options` was specified. */
 function allowOnly(values: object, mode: string, ...options: readonly string[]): void {
 	const other = Object.keys(values).find((name) => name !== mode && !options.includes(name));
 	if (other !== undefined) throw new DiscoError("ARGUMENT_INVALID", `-${other} has no effect with -${mode}; remove it`);

@@ -9,7 +9,7 @@ import { unknownServiceError } from "../output/unknown-service.ts";
 export const maint = simpleCommand({
 	usage: "[options]",
 	about:
-		"Put the node or a service into maintenance, or take it out again. DNS and health queries exclude it in the meantime. Without options, print what is in maintenance.",
+		"Put the node or a service into maintenance, or take it out again. During maintenance, it is excluded from DNS and health queries. Without options, print what is in maintenance.",
 	examples: [
 		"disco maint -enable -reason 'new disk'",
 		"disco maint -enable -service api-1",
@@ -36,7 +36,7 @@ export const maint = simpleCommand({
 		return withClient(values, io, async (client) => {
 			if (!enable && !disable) {
 				const found = await listMaintenance(client.agent);
-				if (found.length === 0) io.stderr("Neither the node nor a service is in maintenance\n");
+				if (found.length === 0) io.stderr("Neither the node nor any of its services is in maintenance\n");
 				io.stdout(wantsJson(values.format) ? jsonText(found) : found.map(formatEntry).join("\n"));
 				return 0;
 			}
@@ -50,7 +50,8 @@ export const maint = simpleCommand({
 				});
 			}
 
-			const subject = service === undefined ? `Node${node === undefined ? "" : ` ${node}`}` : `Service ${service}`;
+			const nodeSubject = node === undefined ? "Node" : `Node ${node}`;
+			const subject = service === undefined ? nodeSubject : `Service ${service}`;
 			io.stdout(`${subject} is ${enable ? "in maintenance" : "no longer in maintenance"}\n`);
 			return 0;
 		});
@@ -74,7 +75,8 @@ interface MaintenanceEntry {
 }
 
 async function listMaintenance(agent: Client["agent"]): Promise<readonly MaintenanceEntry[]> {
-	// This call fails without `agent:read`. The list of checks would just be empty, as if nothing were in maintenance.
+	// Call `self` first, because it fails if the token has no `agent:read` permission. `checks` would return an empty
+	// list instead, as if nothing were in maintenance.
 	const { NodeName } = (await agent.self()).Config;
 	const checks = Object.values(await agent.checks());
 	const node = checks.find((check) => check.CheckID === nodeMaintenanceId);

@@ -63,6 +63,8 @@ whether the migration can begin, and prints its steps. -from is the HTTP address
 		if (address === undefined)
 			throw new DiscoError("ARGUMENT_INVALID", "-from is missing; specify the HTTP address of the old servers' leader");
 
+		// Three clients are needed. `fromClient` talks to the old servers, and `toClient` to the new ones. `movedClient`
+		// talks to the new servers with the old servers' token, which is the valid one once the state has been copied.
 		const fromValues = withFromToken(values);
 		return withClient({ ...fromValues, "http-addr": address }, io, (fromClient) =>
 			withClient(fromValues, io, (movedClient) =>
@@ -74,6 +76,7 @@ whether the migration can begin, and prints its steps. -from is the HTTP address
 					]);
 					await assertMayRestore(toClient);
 
+					// Check whether the migration can begin.
 					const others = from.servers.filter(({ Node }) => Node !== from.node);
 					const { leftOut, unusable } = await findLosses(fromClient, { from, to });
 					const findings = [
@@ -92,6 +95,7 @@ whether the migration can begin, and prints its steps. -from is the HTTP address
 						return 0;
 					}
 
+					// A compact timestamp, such as 20261224T030055.
 					const time = new Date(nodeClock.nowMs()).toISOString().replaceAll(/[-:]|\..*/g, "");
 					await withNewFile(resolve(file ?? `migrated-${from.datacenter}-${time}.snap`), io, (keep) =>
 						runMigration({
@@ -117,8 +121,8 @@ whether the migration can begin, and prints its steps. -from is the HTTP address
 });
 
 /**
- * Fails if the token may not restore snapshots, because the migration would otherwise fail after it has stopped the
- * writes. It tests this by saving a snapshot, which needs the same permission.
+ * Fails if the token may not restore snapshots. Without this check, the migration would fail only after it has stopped
+ * all writes. The permission is tested by saving a snapshot, which requires the same one.
  */
 async function assertMayRestore(client: Client): Promise<void> {
 	try {
@@ -132,17 +136,24 @@ async function assertMayRestore(client: Client): Promise<void> {
 type TokenFlag = "token" | "token-file" | "from-token" | "from-token-file";
 type Tokens = { readonly [Name in TokenFlag]?: string };
 
-/** Returns the options with the token replaced by the one for the old servers. */
+/** Returns the options with -token and -token-file replaced by the token for the old servers, if one was specified. */
 export function withFromToken<Values extends Tokens>(values: Values): Omit<Values, TokenFlag> & Tokens {
-	const { token, "token-file": tokenFile, "from-token": fromToken, "from-token-file": fromFile, ...others } = values;
-	if (fromFile !== undefined) return { ...others, "token-file": fromFile };
-	if (fromToken !== undefined) return { ...others, token: fromToken };
+	const {
+		token,
+		"token-file": tokenFile,
+		"from-token": fromToken,
+		"from-token-file": fromFile,
+		...otherValues
+	} = values;
+	if (fromFile !== undefined) return { ...otherValues, "token-file": fromFile };
+	if (fromToken !== undefined) return { ...otherValues, token: fromToken };
 	return values;
 }
 
 /**
- * Creates the snapshot file before anything is stopped, so that a full disk or a missing permission is detected in
- * time. It never overwrites a file, because that file may be the only copy of an earlier state.
+ * Creates the snapshot file, and calls `use` with a function that writes it. The file is created before any server is
+ * stopped, so that a full disk or a missing permission is detected in time. It is removed if nothing was written. An
+ * existing file is never overwritten, because it may be the only copy of an earlier state.
  */
 async function withNewFile(
 	path: string,
@@ -179,12 +190,14 @@ async function findLosses(
 	const chunks: Buffer[] = [];
 	for await (const chunk of response.body) chunks.push(chunk);
 
+	// When disco exports a snapshot for Consul, this header lists what it left out, as `KIND=COUNT,...`.
 	const leftOutHeader = response.headers["x-disco-left-out"];
 	if (typeof leftOutHeader === "string" || to.isConsul) {
 		const counts = typeof leftOutHeader === "string" ? leftOutHeader.split(",").map((each) => each.split("=")) : [];
 		return { leftOut: new Map(counts.map(([kind = "", count]) => [kind, Number(count)])), unusable: [] };
 	}
 
+	// The new servers run disco, so read the snapshot to find the records that disco would drop or could not use.
 	const dir = await mkdtemp(join(tmpdir(), "disco-migrate-"));
 	try {
 		const file = join(dir, "state.snap");
@@ -220,7 +233,7 @@ function formatPlan(from: Side, to: Side): string {
 }
 
 function doneText(to: Side): string {
-	return `Done: the datacenter uses the new servers. Keep the data directories of the old ones until you are sure.
+	return `Done: the datacenter uses the new servers. Keep the data directories of the old ones until you are sure that everything works.
 Point retry_join on the other agents to the new servers: ${to.joinAddresses.join(", ")}
 `;
 }

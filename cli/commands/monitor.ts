@@ -24,7 +24,10 @@ export const monitor = simpleCommand({
 		const given = values["log-level"] ?? "info";
 		const level = parseLogLevel(given);
 		if (level === undefined) {
-			throw new DiscoError("FLAG_VALUE_INVALID", `option -log-level: "${given}" is not one of ${logLevels.join(", ")}`);
+			throw new DiscoError(
+				"FLAG_VALUE_INVALID",
+				`option -log-level: invalid value "${given}"; expected one of ${logLevels.join(", ")}`,
+			);
 		}
 
 		const path = "/v1/agent/monitor";
@@ -35,6 +38,7 @@ export const monitor = simpleCommand({
 				const response = await client.stream({ path, query, signal: signals.signal });
 
 				for await (const chunk of response.body) {
+					// For an error status, the body is the error message.
 					if (response.status !== 200) {
 						response.cancel();
 						const summary = `the agent at ${client.address} returned ${response.status} for GET ${path}`;
@@ -48,7 +52,7 @@ export const monitor = simpleCommand({
 				signals.release();
 			}
 
-			// The command normally stops because of Ctrl-C.
+			// The stream normally ends because of Ctrl-C. Otherwise, the agent has closed it.
 			if (!signals.signal.aborted) io.stderr("The agent closed the connection; it has probably stopped\n");
 			return 0;
 		});

@@ -2,12 +2,15 @@ import { connect } from "node:net";
 
 const connectTimeoutMs = 3_000;
 
+/**
+ * - `open`: the connection was accepted.
+ * - `closed`: the host refused the connection.
+ * - `filtered`: the host did not respond in time or cannot be reached, often because of a firewall.
+ * - `unknown host`: the host name cannot be resolved.
+ */
 export type PortState = "open" | "closed" | "filtered" | "unknown host";
 
-/**
- * Tries one TCP connection. "closed" means that the host refuses it, and "filtered" that the host does not respond in
- * time.
- */
+/** Tests a port by opening one TCP connection. */
 export function portState(host: string, port: number): Promise<PortState> {
 	return new Promise((resolve) => {
 		const socket = connect({ host, port });

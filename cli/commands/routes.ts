@@ -65,5 +65,8 @@ const group = commandGroup("", commands);
 export const routes: Command = {
 	...routesList,
 	commands,
-	run: (args, io, path) => (Object.hasOwn(commands, args[0] ?? "") ? group : routesList).run(args, io, path),
+	run(args, io, path) {
+		const isSubcommand = Object.hasOwn(commands, args[0] ?? "");
+		return (isSubcommand ? group : routesList).run(args, io, path);
+	},
 };

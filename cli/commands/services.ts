@@ -29,7 +29,10 @@ const commands: Readonly<Record<string, CommandEntry>> = {
 };
 const group = commandGroup("List, register and deregister services.", commands);
 
-/** Creates the command that runs when no subcommand is given. It needs `args` to tell whether a name follows `--`. */
+/**
+ * Creates the command that lists services or instances, which runs when no subcommand is given. It needs the raw
+ * `args`, because parsing removes the `--` that marks a NAME as a service name rather than a subcommand.
+ */
 const createShowCommand = (args: readonly string[]) =>
 	simpleCommand({
 		usage: "[options] [NAME]",
@@ -55,6 +58,7 @@ ${commandList(commands)}`,
 		},
 	});
 
+/** Returns a hint such as `did you mean "disco services register"?` if the word resembles a subcommand. */
 function subcommandHint(word: string | undefined): string | undefined {
 	return word === undefined || word.startsWith("-")
 		? undefined
@@ -68,7 +72,7 @@ export const services: Command = {
 		const [first, ...rest] = args;
 		if (first === "help" && rest.length === 0) return createShowCommand([]).run(["-h"], io, path);
 
-		// Consul prints its subcommands and fails if none is given.
+		// Without arguments, Consul prints its subcommands and fails, so do the same in compatibility mode.
 		const isForGroup = first === undefined ? isCompatible(io) : reservedWords.includes(first);
 		if (isForGroup) return group.run(args, io, path);
 
@@ -76,7 +80,8 @@ export const services: Command = {
 			.run(args, io, path)
 			.catch((error: unknown) => {
 				const isUsageError = error instanceof DiscoError && ["FLAG_UNKNOWN", "ARGUMENT_INVALID"].includes(error.code);
-				// A mistyped subcommand is first parsed as a service name, and then fails on its options or arguments.
+				// A mistyped subcommand is parsed as a service name, so its options or arguments cause a usage error. Let the
+				// group report the typo instead.
 				if (isUsageError && subcommandHint(first) !== undefined) return group.run(args, io, path);
 				throw error;
 			});

@@ -16,11 +16,12 @@ import { formatClusterStatus } from "./status/text.ts";
 const exitCodes = { ok: 0, unknown: 1, warning: 1, failure: 2 } as const;
 const statusNames = { ok: "healthy", unknown: "warning", warning: "warning", failure: "critical" } as const;
 const intervalMsDefault = 2_000;
+const clearScreen = "\u001b[H\u001b[J";
 
 export const status = simpleCommand({
 	usage: "[options]",
-	about: `Show on one screen whether servers, agents, services, routes, tools and certificates are healthy, and what to do if not. "disco doctor" also
-checks DNS, ports and every node.
+	about: `Show on one screen whether servers, agents, services, routes, tools and certificates are healthy, and what to do if not. Run "disco doctor" to also
+check DNS, ports and every node.
 
 The exit code is 0 when everything is healthy, 1 when there are only warnings or something is unknown, and 2 when something is
 critical or the agent cannot be queried.`,
@@ -49,9 +50,9 @@ critical or the agent cannot be queried.`,
 				while (!signals.signal.aborted) {
 					const current = await fetchStatus(client);
 
-					// Clear the screen only now, so that the old report stays until the new one is ready. In a pipe, a timestamp
-					// separates the reports.
-					if (!json) io.stdout(io.columns === undefined ? `--- ${new Date().toISOString()}\n` : "\u001b[H\u001b[J");
+					// In a terminal, clear the screen only after fetching, so that the old report stays visible until the new one
+					// is ready. In a pipe, separate the reports with a timestamp.
+					if (!json) io.stdout(io.columns === undefined ? `--- ${new Date().toISOString()}\n` : clearScreen);
 					const text = formatStatus(current, { json, io });
 					io.stdout(json || io.rows === undefined ? text : fitToScreen(text, io.rows));
 					await pause(intervalMs, undefined, { signal: signals.signal }).catch(() => undefined);
@@ -78,7 +79,7 @@ async function fetchStatus(client: Client): Promise<Verdict> {
 			return verdictWithoutFacts({ code: "agent-silent", text: error.message }, Date.now());
 	}
 
-	// This also finds out why the agent rejected the token or cannot be reached.
+	// If the request above failed, this also finds out why, such as a rejected token or an unreachable agent.
 	const { gatherVerdict } = await import("./doctor/gather.ts");
 	return gatherVerdict(client, { nowMs: Date.now, resolver: undefined, certificates: [], isThorough: false });
 }
@@ -100,8 +101,9 @@ function formatStatus(verdict: Verdict, { json, io }: { readonly json: boolean; 
 /** Truncates the text to the height of the screen, because its beginning would otherwise scroll away. */
 function fitToScreen(text: string, rows: number): string {
 	const lines = text.trimEnd().split("\n");
-	// The cursor needs the last line.
+	// The text must be shorter than the screen, because the cursor occupies the last row.
 	if (lines.length < rows) return text;
+
 	const visible = lines.slice(0, Math.max(1, rows - 2));
 	return `${visible.join("\n")}\n... ${lines.length - visible.length} more lines; run disco status to see them\n`;
 }

@@ -1,6 +1,6 @@
 import { commandGroup } from "../command.ts";
 
-const ca = commandGroup("Create a certificate authority.", {
+const ca = commandGroup("Create a certificate authority (CA).", {
 	create: {
 		summary: "Create the certificate and key of a CA",
 		load: async () => (await import("./tls/ca-create.ts")).caCreate,
@@ -15,6 +15,6 @@ const cert = commandGroup("Create certificates.", {
 });
 
 export const tls = commandGroup("Create certificates for TLS.", {
-	ca: { summary: "Create a certificate authority", load: async () => ca },
+	ca: { summary: "Create a certificate authority (CA)", load: async () => ca },
 	cert: { summary: "Create certificates", load: async () => cert },
 });

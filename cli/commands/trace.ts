@@ -37,7 +37,8 @@ export const trace = simpleCommand({
 			else if (traces.length === 0) io.stdout(`No changes to ${service} in the last 24 hours\n`);
 			else io.stdout(traces.map(formatTrace).join("\n"));
 
-			// A removed service may still have changes, so check for a mistyped name only if there are none.
+			// If there are no changes, the name may be mistyped, so check whether the service exists. If there are changes,
+			// skip this check, because a service that has been removed still has its history.
 			const missing =
 				traces.length === 0
 					? await describeMissingService(client, service).catch(fallbackOnFailure(undefined))

@@ -19,7 +19,7 @@ const defaultPorts: readonly (readonly [port: number, use: string])[] = [
 export const troubleshootPorts = simpleCommand({
 	usage: "[options]",
 	about: `Test the TCP ports of an agent from this machine. "closed" means that the host refuses the connection, "filtered" that it does not respond,
-usually because of a firewall. "disco reachability" tests UDP between the agents.`,
+usually because of a firewall. Run "disco reachability" to test UDP between the agents.`,
 	examples: ["disco troubleshoot ports -host 10.0.0.7", "disco troubleshoot ports -host 10.0.0.7 -ports 8300,8301"],
 	flags: {
 		host: {
@@ -55,8 +55,13 @@ usually because of a firewall. "disco reachability" tests UDP between the agents
 
 /** Returns the host of an address such as `10.0.0.7`, `10.0.0.7:8500`, `http://[::1]:8500` or `::1`. */
 function extractHost(address: string): string {
-	const rest = address.replace(/^[a-z]+:\/\//, "").replace(/\/.*$/, "");
-	return /^\[(.*)\]/.exec(rest)?.[1] ?? (rest.split(":").length === 2 ? rest.replace(/:\d+$/, "") : rest);
+	const hostAndPort = address.replace(/^[a-z]+:\/\//, "").replace(/\/.*$/, "");
+	const bracketedHost = /^\[(.*)\]/.exec(hostAndPort)?.[1];
+	if (bracketedHost !== undefined) return bracketedHost;
+
+	// More than one colon means a bare IPv6 address, which has no port.
+	const hasPort = hostAndPort.split(":").length === 2;
+	return hasPort ? hostAndPort.replace(/:\d+$/, "") : hostAndPort;
 }
 
 function parsePorts(text: string): readonly (readonly [number, string])[] {

@@ -11,7 +11,7 @@ import { parseUiAddress } from "../../lib/routes/web-ui.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, resolveClientToken, withClient } from "../input/client-flags.ts";
 
-/** How long the browser has to open the page that hands over the token. */
+/** How long to wait for the browser to request the local page that redirects it to the UI with the token. */
 const browserTimeoutMs = 30_000;
 
 export const ui = simpleCommand({
@@ -62,6 +62,7 @@ function remoteAccessInstructions(url: URL, env: Environment): string {
 	const { protocol, hostname: host, pathname, hash } = url;
 	const blocks: string[] = [];
 
+	// If `DISCO_UI` gives the UI a route on the balancer, offer that address first.
 	const route = parseUiAddress(env["DISCO_UI"]);
 	if (route !== undefined) {
 		const routed = new URL(`${route.scheme}://${route.host}${pathname}${hash}`);
@@ -69,6 +70,7 @@ function remoteAccessInstructions(url: URL, env: Environment): string {
 		blocks.push(`From an allowed network (${env["DISCO_UI_ALLOW"]?.trim() || "lan"}), open:`, `  ${routed.href}`);
 	}
 
+	// A loopback address can be reached from another machine only through a tunnel.
 	if (/^(?:127\.|localhost$|\[::1\]$)/.test(host)) {
 		const port = url.port || (protocol === "https:" ? "443" : "80");
 		blocks.push(
@@ -87,7 +89,8 @@ function hasBrowser(env: Environment): boolean {
 	const [program] = browserCommand(env);
 	if (program !== "xdg-open" || env["BROWSER"] === program) return true;
 
-	// Servers often have xdg-open as a dependency of another package. WSL opens the Windows browser without a display.
+	// xdg-open alone does not mean that there is a browser, because servers often have it as a dependency of another
+	// package. So also require a display, or WSL, which opens the Windows browser without one.
 	const hasDesktop = ["DISPLAY", "WAYLAND_DISPLAY", "WSL_DISTRO_NAME"].some((name) => (env[name] ?? "") !== "");
 	const isInstalled = (env["PATH"] ?? "").split(delimiter).some((dir) => existsSync(join(dir, program)));
 	return hasDesktop && isInstalled;
@@ -107,7 +110,7 @@ async function openWithToken(url: string, env: Environment): Promise<void> {
 		const opened = new Promise<void>((resolve, reject) => {
 			const timer = setTimeout(() => {
 				reject(
-					new DiscoError("BROWSER_SILENT", "the browser did not open the page; disco ui -print shows its address"),
+					new DiscoError("BROWSER_SILENT", "the browser did not open the page; run disco ui -print to get its address"),
 				);
 			}, browserTimeoutMs);
 			server.on("request", (request, response) => {
@@ -132,7 +135,7 @@ async function openBrowser(url: string, env: Environment): Promise<void> {
 	if (exitCode !== 0) {
 		throw new DiscoError(
 			"BROWSER_FAILED",
-			`failed to open a browser with ${program}; disco ui -print shows the address`,
+			`failed to open a browser with ${program}; run disco ui -print to get the address`,
 		);
 	}
 }

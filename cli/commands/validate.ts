@@ -17,7 +17,10 @@ export const validate = simpleCommand({
 	async run({ values, rest }, io) {
 		const format = values["config-format"];
 		if (format !== undefined && format !== "hcl" && format !== "json") {
-			throw new DiscoError("FLAG_VALUE_INVALID", `option -config-format: "${format}" is not hcl or json`);
+			throw new DiscoError(
+				"FLAG_VALUE_INVALID",
+				`option -config-format: invalid value "${format}"; expected hcl or json`,
+			);
 		}
 		if (rest.length === 0) throw new DiscoError("ARGUMENT_INVALID", "nothing to check; specify a FILE or DIR");
 
@@ -26,6 +29,8 @@ export const validate = simpleCommand({
 		const reader = createConfigReader({ format, compat, warn: (text) => skipped.push(text) });
 		const fragments = rest.flatMap((path) => reader.readPath(path));
 		reader.finish();
+
+		// If every file was skipped, nothing has been validated, so fail with the first reason.
 		const [reason] = skipped;
 		if (fragments.length === 0 && reason !== undefined) throw new DiscoError("CONFIG_UNREADABLE", reason);
 

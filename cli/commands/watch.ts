@@ -20,14 +20,14 @@ result on standard input and the index in CONSUL_INDEX. If the command fails, th
 			usage: "Expression that selects services, nodes or checks",
 			placeholder: "expression",
 		},
-		key: { kind: "string", usage: "Key to watch (type key)" },
-		name: { kind: "string", usage: "Only events with this name (type event)" },
-		passingonly: { kind: "bool", usage: "Only instances whose checks all pass (type service)" },
-		prefix: { kind: "string", usage: "Prefix of the keys to watch (type keyprefix)" },
-		service: { kind: "string", usage: "Service to watch (types service and checks)" },
+		key: { kind: "string", usage: "Key to watch (with -type key)" },
+		name: { kind: "string", usage: "Watch only events with this name (with -type event)" },
+		passingonly: { kind: "bool", usage: "Watch only instances whose checks all pass (with -type service)" },
+		prefix: { kind: "string", usage: "Prefix of the keys to watch (with -type keyprefix)" },
+		service: { kind: "string", usage: "Service to watch (with -type service or checks)" },
 		shell: { kind: "bool", usage: "Run the command with a shell (default: true)" },
-		state: { kind: "string", usage: "State of the checks to watch (type checks)" },
-		tag: { kind: "list", usage: "Only instances with this tag (type service); may be repeated" },
+		state: { kind: "string", usage: "State of the checks to watch (with -type checks)" },
+		tag: { kind: "list", usage: "Watch only instances with this tag (with -type service); can be repeated" },
 		type: {
 			kind: "string",
 			usage: "What to watch: key, keyprefix, services, nodes, service, checks or event",
@@ -40,6 +40,7 @@ result on standard input and the index in CONSUL_INDEX. If the command fails, th
 		const definition = parseWatch({ ...values, tags: values.tag, passingOnly: values.passingonly });
 
 		return withClient(values, io, async (client, read) => {
+			// Without a command, print the current result once.
 			if (rest.length === 0) {
 				const { value } = await readWatched(client, definition, read);
 				io.stdout(`${hideUrlSecrets(encodeJson(value as Encodable, true))}\n`);
@@ -63,7 +64,8 @@ result on standard input and the index in CONSUL_INDEX. If the command fails, th
 							index,
 							signal,
 						}),
-					// An error before the first response is a user error. Later errors are treated as temporary.
+					// An error before the first response is probably the user's mistake, so stop. Later errors are treated as
+					// temporary.
 					onError: ({ error, retryInMs }, hasSucceeded) => {
 						if (!hasSucceeded) return "stop";
 						io.stderr(`${error.message}; retrying in ${Math.ceil(retryInMs / 1000)} s\n`);

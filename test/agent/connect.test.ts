@@ -301,9 +301,9 @@ test("the second signal closes open connections", async () => {
 
 test.each<[string[], RegExp]>([
 	[[], /specify -listen ADDRESS:PORT followed by -service NAME/],
-	[["-listen", "127.0.0.1:x", "-service", "a"], /-listen: "127.0.0.1:x" is not ADDRESS:PORT/],
+	[["-listen", "127.0.0.1:x", "-service", "a"], /-listen: invalid value "127.0.0.1:x"; expected ADDRESS:PORT/],
 	[["-service", "a", "-listen", ":1"], /each -listen must be followed by exactly one -service/],
-	[["-listen", ":1", "-service", "a b"], /-service: "a b" is not \[TAG.\]NAME/],
+	[["-listen", ":1", "-service", "a b"], /-service: invalid value "a b"; expected \[TAG.\]NAME/],
 	[["-listen", ":1", "-service", "a", "-max-connections", "0"], /must be at least 1 \(got 0\)/],
 ])("%j is refused", async (args, message) => {
 	const program = start(["connect", ...args]);

@@ -47,7 +47,7 @@ describe("disco dns", () => {
 		);
 		expect(stdout).toMatch(/web-3 +node-3 +10\.3\.0\.3:8003 +can be in the answer\n/);
 		expect(stdout.replaceAll("\n", " ")).toContain(
-			"3 of 5: without EDNS an answer has at most 3 records (dns_config.udp_answer_limit)",
+			"the answer contains only 3 of 5 instances: without EDNS, an answer has at most 3 records (dns_config.udp_answer_limit)",
 		);
 		expect(stdout.split("\n").filter((line) => line.length > 80)).toEqual([]);
 	});
@@ -69,7 +69,7 @@ describe("disco dns", () => {
 	});
 
 	test.each([
-		[["web", "FOO"], /TYPE "FOO" is not one of A, AAAA/],
+		[["web", "FOO"], /invalid TYPE "FOO"; expected one of A, AAAA/],
 		[["-server", "nowhere", "web"], /"nowhere" is not an IP address with a port/],
 	])("refuses %s", async (words, text) => {
 		const { exitCode, stderr } = await disco(...words);

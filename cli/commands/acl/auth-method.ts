@@ -11,11 +11,16 @@ import { aclOutputFlags, fieldLines, indented, metaFields, printAclObject } from
 
 const configBytesMax = 1024 * 1024;
 
+/** The options that `create` and `update` share. */
 const contentFlags = {
 	config: { kind: "string", usage: "Settings in JSON; @FILE, or - for standard input", placeholder: "json" },
 	description: { kind: "string", usage: "Description", placeholder: "text" },
 	"display-name": { kind: "string", usage: "Name for user interfaces", placeholder: "name" },
-	"max-token-ttl": { kind: "duration", usage: "Delete tokens after this time", placeholder: "duration" },
+	"max-token-ttl": {
+		kind: "duration",
+		usage: "Lifetime of the tokens that this method creates",
+		placeholder: "duration",
+	},
 	"token-locality": {
 		kind: "string",
 		usage: "Where the method's tokens are valid: local or global",
@@ -87,6 +92,7 @@ const update = simpleCommand({
 		const content = await readMethodFields(values, io);
 
 		const updated = await withClient(values, io, async (client) => {
+			// The indexes are destructured only to leave them out of the update.
 			const { CreateIndex, ModifyIndex, ...current } = await readAuthMethod(client, name);
 			const kept = values["no-merge"] === true ? { Type: current.Type } : current;
 			return client.acl.updateAuthMethod(name, { ...kept, ...content });
@@ -144,8 +150,8 @@ async function readMethodFields(values: ContentValues, io: CommandIo): Promise<A
 	return Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
 }
 
-async function readConfigOption(given: string, io: CommandIo): Promise<Readonly<Record<string, unknown>>> {
-	const text = decodeText(await readDataArgument(given, io, { maxBytes: configBytesMax }), "option -config");
+async function readConfigOption(argument: string, io: CommandIo): Promise<Readonly<Record<string, unknown>>> {
+	const text = decodeText(await readDataArgument(argument, io, { maxBytes: configBytesMax }), "option -config");
 
 	let config: unknown;
 	try {
@@ -181,6 +187,7 @@ async function readAuthMethod({ acl }: Client, name: string): Promise<AclAuthMet
 	return value;
 }
 
+/** Formats an auth method as text. `showsMeta` is the value of `-meta`. */
 function formatMethod(method: AclAuthMethod, meta: boolean): string {
 	const optional = (label: string, value: string | undefined) => (value === undefined ? [] : [[label, value] as const]);
 	const fields = [

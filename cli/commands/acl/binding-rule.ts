@@ -8,6 +8,7 @@ import { aclOutputFlags, fieldLines, indented, metaFields, printAclObject } from
 
 const bindTypes = ["service", "node", "role", "policy", "templated-policy"] as const;
 
+/** The options that `create` and `update` share. */
 const contentFlags = {
 	"bind-type": {
 		kind: "string",
@@ -16,7 +17,7 @@ const contentFlags = {
 	},
 	"bind-name": {
 		kind: "string",
-		usage: `Name of what is granted; $\{...} inserts the caller's attributes`,
+		usage: `Name of the service, node, role or policy to grant; $\{...} inserts the caller's attributes`,
 		placeholder: "name",
 	},
 	"bind-vars": { kind: "list", usage: "Variable of the templated policy, such as name=web", placeholder: "name=value" },
@@ -79,6 +80,7 @@ const update = simpleCommand({
 		if (isReplaced) requireOption(values["bind-name"], "-bind-name");
 
 		const updated = await withClient(values, io, async (client) => {
+			// The indexes are destructured only to leave them out of the update.
 			const { ID, CreateIndex, ModifyIndex, ...current } = await readBindingRule(client, id);
 			const kept = isReplaced ? { AuthMethod: current.AuthMethod, BindType: "service" as const } : current;
 			return client.acl.updateBindingRule(ID, { ...kept, ...parseRuleFields(values) });
@@ -93,10 +95,10 @@ const remove = simpleCommand({
 	flags: { ...idFlag, ...serverFlags },
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
-		const given = requireOption(values.id, "-id");
+		const idPrefix = requireOption(values.id, "-id");
 
 		const id = await withClient(values, io, async (client) => {
-			const fullId = await resolveBindingRuleId(client, given);
+			const fullId = await resolveBindingRuleId(client, idPrefix);
 			await client.acl.deleteBindingRule(fullId);
 			return fullId;
 		});
@@ -150,13 +152,16 @@ function parseRuleFields(values: {
 
 	if (given.BindType !== undefined && !bindTypes.some((each) => each === given.BindType)) {
 		const known = bindTypes.join(", ");
-		throw new DiscoError("FLAG_VALUE_INVALID", `option -bind-type: "${given.BindType}" is not one of ${known}`);
+		throw new DiscoError(
+			"FLAG_VALUE_INVALID",
+			`option -bind-type: invalid value "${given.BindType}"; expected one of ${known}`,
+		);
 	}
 	return Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
 }
 
-async function readBindingRule(client: Client, given: string): Promise<AclBindingRule> {
-	const id = await resolveBindingRuleId(client, given);
+async function readBindingRule(client: Client, idPrefix: string): Promise<AclBindingRule> {
+	const id = await resolveBindingRuleId(client, idPrefix);
 	const { value } = await client.acl.bindingRule(id);
 	if (value === undefined) throw aclNotFoundError("binding rule", id);
 	return value;

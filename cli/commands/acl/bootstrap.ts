@@ -12,7 +12,8 @@ import { printAclObject } from "./print.ts";
 import { tokenForm } from "./token-text.ts";
 
 /**
- * The server looks for this file in its data directory, and allows another bootstrap if it contains the right index.
+ * The leader allows another bootstrap if its data directory has a file with this name that contains the "reset index".
+ * The error for a repeated bootstrap reports that index.
  */
 const resetFile = "acl-bootstrap-reset";
 
@@ -43,8 +44,8 @@ If all management tokens are lost, run it with -reset on the leader's machine, a
 });
 
 /**
- * Tries to bootstrap. If the cluster is already bootstrapped, writes the index from the error to the leader's reset
- * file and tries again.
+ * Tries to bootstrap. If the cluster is already bootstrapped, takes the reset index from the error, writes it to the
+ * leader's reset file, and tries again.
  */
 async function bootstrapWithReset(
 	client: Client,
@@ -54,9 +55,10 @@ async function bootstrapWithReset(
 	const tokenOrIndex = await create().then(
 		(token) => token,
 		(error: unknown) => {
-			const [, found] = isHttpStatus(error, 403) ? (/reset index: (\d+)/.exec(error.body) ?? []) : [];
-			if (found === undefined) throw error;
-			return found;
+			const match = isHttpStatus(error, 403) ? /reset index: (\d+)/.exec(error.body) : null;
+			const resetIndex = match?.[1];
+			if (resetIndex === undefined) throw error;
+			return resetIndex;
 		},
 	);
 	if (typeof tokenOrIndex !== "string") return tokenOrIndex;
@@ -73,7 +75,7 @@ async function bootstrapWithReset(
 	try {
 		return await create();
 	} catch (error) {
-		// Left in place, the file would let the next caller bootstrap.
+		// Remove the file, because it would allow any later caller to bootstrap and get a management token.
 		await rm(path, { force: true });
 		if (!isHttpStatus(error, 403)) throw error;
 		const leader = await client.status.leader();

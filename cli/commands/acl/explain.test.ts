@@ -76,7 +76,9 @@ Allowed with
 	it("names a deny that no rule can override", async () => {
 		const { exitCode, stdout } = await explain("+web key:read app/secret");
 		expect(exitCode).toBe(2);
-		expect(stdout).toContain('no rule can override it\n  key "app/secret" { policy = "deny" }\n    web, line 5\n');
+		expect(stdout).toContain(
+			'no other rule can override them\n  key "app/secret" { policy = "deny" }\n    web, line 5\n',
+		);
 		expect(stdout).not.toContain("Allowed with");
 	});
 
@@ -172,7 +174,11 @@ Allowed with
 			1,
 			"Error: -rules and identities work only with permissions such as key:write app/db, not with a request or -accessor-id\n",
 		],
-		["-default-policy=maybe +web key:read a", 1, 'Error: option -default-policy: "maybe" is not allow or deny\n'],
+		[
+			"-default-policy=maybe +web key:read a",
+			1,
+			'Error: option -default-policy: invalid value "maybe"; expected allow or deny\n',
+		],
 		[
 			"-service-identity Web key:read a",
 			1,
@@ -183,7 +189,11 @@ Allowed with
 			1,
 			"Error: option -templated-policy: builtin/node needs a name; use -node-identity NAME\n",
 		],
-		["-templated-policy x key:read a", 1, 'Error: option -templated-policy: "x" is not one of builtin/dns, '],
+		[
+			"-templated-policy x key:read a",
+			1,
+			'Error: option -templated-policy: invalid value "x"; expected one of builtin/dns, ',
+		],
 		["-rules /nonexistent key:read a", 1, "Error: file /nonexistent cannot be read: ENOENT"],
 	])("%s ends with %d", async (line, exitCode, stderr) => {
 		const outcome = await explain(line);

@@ -19,7 +19,7 @@ request. The request is not carried out. Without -accessor-id, it is checked aga
 command evaluates those policies without an agent.
 
 You can specify permissions instead of a request. A PERMISSION is a resource and an access level, such as key:write or service:read. NAME is the key, service, node,
-session's node, event or query; acl, keyring and operator take no NAME. key:write-prefix asks whether everything below a prefix may be deleted. The exit
+session's node, event or query; acl, keyring and operator take no NAME. key:write-prefix checks whether everything below a prefix may be deleted. The exit
 code is 0 if everything is allowed and 2 if something is denied.`,
 	examples: [
 		"disco acl explain -accessor-id 7090591a PUT /v1/kv/app/color",
@@ -49,6 +49,7 @@ code is 0 if everything is allowed and 2 if something is denied.`,
 		const json = wantsJson(values.format);
 		const defaultPolicy = parseDefaultPolicy(values["default-policy"]);
 		const request = parseRequest(rest);
+		// Without a request, the arguments list the permissions to check (the "needs").
 		const needs = request === undefined ? parseNeeds(rest) : [];
 
 		const policies = await loadPolicyOptions(values, io);
@@ -60,6 +61,7 @@ code is 0 if everything is allowed and 2 if something is denied.`,
 		}
 		for (const warning of (policies ?? []).flatMap(({ warnings }) => warnings)) io.stderr(`Warning: ${warning}\n`);
 
+		// Policies from the command line are evaluated locally. Otherwise, the agent explains the result for a token.
 		const explanation: AclExplanation =
 			policies === undefined
 				? await withClient(values, io, async (client) => {
@@ -72,7 +74,7 @@ code is 0 if everything is allowed and 2 if something is denied.`,
 		io.stdout(json ? jsonText(explanation) : explanationText(explanation, outputWidth(io)));
 
 		const { Allowed, Needs, Lists = [], OtherError } = explanation;
-		// The request is invalid, so nothing is known about its permissions.
+		// The request would fail before any permission is checked, so it is neither allowed nor denied.
 		if (OtherError !== undefined && Needs.length + Lists.length === 0) return 1;
 		return Allowed ? 0 : exitCodeDenied;
 	},
@@ -80,7 +82,7 @@ code is 0 if everything is allowed and 2 if something is denied.`,
 
 function parseDefaultPolicy(text = "deny"): DefaultPolicy {
 	if (text === "allow" || text === "deny") return text;
-	throw new DiscoError("FLAG_VALUE_INVALID", `option -default-policy: "${text}" is not allow or deny`);
+	throw new DiscoError("FLAG_VALUE_INVALID", `option -default-policy: invalid value "${text}"; expected allow or deny`);
 }
 
 /** Parses a request such as `PUT /v1/kv/a`. Returns undefined if the words are not a request. */
@@ -93,8 +95,8 @@ function parseRequest(words: readonly string[]): Pick<AclExplainRequest, "Method
 }
 
 /**
- * Asks the agent to explain the request. Consul's agents can only report whether the caller's own token has certain
- * permissions.
+ * Requests an explanation from the agent. Consul's agents do not have this endpoint, so for them it falls back to
+ * checking whether the caller's own token has the listed permissions.
  */
 async function fetchExplanation(
 	client: Client,
@@ -118,6 +120,7 @@ async function fetchExplanation(
 async function explainByAuthorize({ acl }: Client, needs: readonly NamedNeed[]): Promise<AclExplanation> {
 	const responses = await acl.authorize(
 		needs.map(({ permission, name }) => {
+			// "tree" is `key:write-prefix`, which this endpoint cannot check.
 			if (permission === "tree") throw new DiscoError("ARGUMENT_INVALID", "this agent cannot explain key:write-prefix");
 			return { Resource: permission.resource, Access: permission.access, Segment: name };
 		}),

@@ -4,11 +4,15 @@ import { quoteText } from "../../../lib/text/index.ts";
 import { wrapText } from "../../output/wrap.ts";
 import { indented } from "./print.ts";
 
-const partialText = `Not refused, but the response omits the entries that the anonymous token may not read.
-To see which, use a token with acl:read and -accessor-id=00000000-0000-0000-0000-000000000002.
+const partialText = `The request is not denied, but the response omits the entries that the anonymous token may not read.
+To see which ones, use a token with acl:read and -accessor-id=00000000-0000-0000-0000-000000000002.
 `;
 
-/** Formats an explanation as text. Lines that contain rules are never wrapped, so that they can be pasted. */
+/**
+ * Formats the result of `disco acl explain` as text. It has one section for each permission that the request needs (a
+ * "need"), and one for each list in the response that is filtered by permissions. Lines that contain rules are never
+ * wrapped, so that they can be pasted into a policy.
+ */
 export function explanationText(explanation: AclExplanation, width: number): string {
 	const { Needs: needs, Lists: lists = [], Token: token, OtherError: otherError, Smallest: smallest } = explanation;
 	const parts = needs.map((need) => needText(need, explanation.DefaultPolicy, width));
@@ -16,6 +20,8 @@ export function explanationText(explanation: AclExplanation, width: number): str
 	if (parts.length === 0 && otherError === undefined)
 		parts.push(explanation.Partial === true ? partialText : "Allowed: the request needs no permission\n");
 
+	// If several permissions are denied, print one policy that allows them all. That is impossible if a rule blocks one
+	// of them, because no additional rule can override it.
 	const denied = needs.filter(({ Allowed }) => !Allowed);
 	const canBeAllowed = denied.every(({ Blocking }) => Blocking.length === 0);
 	if (denied.length > 1 && canBeAllowed && smallest !== "")
@@ -44,11 +50,15 @@ function listText({
 	const permission = permissionNames.get(name);
 	if (permission !== undefined && !hasName(permission)) return `Parts of the response are hidden without ${name}\n`;
 
-	const title = names.length < hidden ? "Some of the hidden ones" : "Hidden";
+	const title = names.length < hidden ? "Some of the hidden entries" : "Hidden";
 	const hiddenText = names.length === 0 ? "" : `\n${title}\n${names.map((each) => `  ${quoteText(each)}\n`).join("")}`;
 	return `Entries with ${name}: ${shown} shown, ${hidden} hidden\n${hiddenText}`;
 }
 
+/**
+ * Formats the decision for one permission: the rule that decided it, the rules that were overruled, and how to allow it
+ * if it was denied.
+ */
 function needText(need: AclExplainedNeed, defaultPolicy: string, width: number): string {
 	const formatRule = (each: AclExplainedRule, reason = "") => {
 		const place = wrapText(`${each.Policy}, line ${each.Line}${reason}`, { indent: "    ", width });
@@ -58,7 +68,7 @@ function needText(need: AclExplainedNeed, defaultPolicy: string, width: number):
 	const permission = permissionNames.get(need.Permission);
 	const on = permission === undefined || hasName(permission) ? ` on ${quoteText(need.Name)}` : "";
 	const lines = [`${need.Allowed ? "Allowed" : "Denied"}: ${need.Permission}${on}\n`];
-	// Consul's agents report only whether the permission is granted.
+	// An empty default policy means that the agent is Consul's, which reports only whether the permission is granted.
 	if (defaultPolicy === "") return lines.join("");
 
 	lines.push("\nDecided by\n");
@@ -76,7 +86,10 @@ function needText(need: AclExplainedNeed, defaultPolicy: string, width: number):
 
 	if (need.Missing !== "") lines.push("\nAllowed with\n", rulesText(need.Missing));
 	if (need.Blocking.length > 0) {
-		lines.push("\nChange first, because no rule can override it\n", ...need.Blocking.map((each) => formatRule(each)));
+		lines.push(
+			"\nChange these rules first, because no other rule can override them\n",
+			...need.Blocking.map((each) => formatRule(each)),
+		);
 	}
 
 	return lines.join("");

@@ -1,6 +1,7 @@
 import { type Client, isHttpStatus } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 
+/** The length of a UUID. */
 const idLength = 36;
 
 /**
@@ -29,15 +30,13 @@ const builtinIds: Readonly<Record<string, string>> = {
 };
 
 export function resolveAccessorId({ acl }: Client, given: string): Promise<string> {
-	return resolveIdPrefix(given === "anonymous" ? (builtinIds[given] ?? "") : given, "token", async () =>
-		(await acl.tokens()).value.map(({ AccessorID: id }) => id),
-	);
+	const idOrPrefix = given === "anonymous" ? (builtinIds[given] ?? "") : given;
+	return resolveIdPrefix(idOrPrefix, "token", async () => (await acl.tokens()).value.map(({ AccessorID: id }) => id));
 }
 
 export function resolvePolicyId({ acl }: Client, given: string): Promise<string> {
-	return resolveIdPrefix(given === "global-management" ? (builtinIds[given] ?? "") : given, "policy", async () =>
-		(await acl.policies()).value.map(({ ID: id }) => id),
-	);
+	const idOrPrefix = given === "global-management" ? (builtinIds[given] ?? "") : given;
+	return resolveIdPrefix(idOrPrefix, "policy", async () => (await acl.policies()).value.map(({ ID: id }) => id));
 }
 
 export function resolveRoleId({ acl }: Client, given: string): Promise<string> {
@@ -54,8 +53,8 @@ export function aclNotFoundError(kind: string, name: string): DiscoError {
 }
 
 /**
- * Reads a policy or token, and fails with a clear error if it does not exist. Agents respond with `ACL not found` in
- * that case, but also if the caller's own token does not exist.
+ * Reads a policy or token, and fails with a clear error if it does not exist. Agents respond with `ACL not found` both
+ * in that case and if the caller's own token does not exist, so the caller's token is checked to tell the two apart.
  */
 export async function readOrFail<Value>(
 	client: Client,

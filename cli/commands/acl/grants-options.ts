@@ -13,18 +13,18 @@ import { readTemplatedPolicies } from "./templated-policy-file.ts";
 
 const identityForm = "NAME or NAME:DATACENTER,...";
 
-/** The options that grant permissions to a token or role. The list options may be repeated. */
+/** The options that grant permissions to a token or role. Options of the kind `list` can be repeated. */
 export const grantsFlags = {
 	"policy-id": { kind: "list", usage: "ID of a policy, or a unique prefix", placeholder: "id" },
 	"policy-name": { kind: "list", usage: "Name of a policy", placeholder: "name" },
 	"service-identity": {
 		kind: "list",
-		usage: `Service that may be registered, with permission to discover all others: ${identityForm}`,
+		usage: `Grant permission to register this service and to discover all others: ${identityForm}`,
 		placeholder: "service",
 	},
 	"node-identity": {
 		kind: "list",
-		usage: "Node whose agent permissions are granted: NAME:DATACENTER",
+		usage: "Grant the permissions that this node's agent needs: NAME:DATACENTER",
 		placeholder: "node",
 	},
 	"templated-policy": {
@@ -47,7 +47,7 @@ export interface GrantsValues {
 	readonly "templated-policy-file"?: string;
 }
 
-/** Returns what the options grant. A field is absent if no option for it was given. */
+/** Returns the policies, identities and templated policies that the options grant. Kinds without any are left out. */
 export async function resolveGrants(client: Client, values: GrantsValues): Promise<AclGrants> {
 	const templated = await templatedPolicies(values);
 	const grants = {
@@ -70,7 +70,7 @@ export function requireGrants(grants: object, what: string): void {
 	if (Object.keys(grants).length > 0) return;
 	throw new DiscoError(
 		"ARGUMENT_INVALID",
-		`the ${what} would have no permissions; add a policy, an identity or a templated policy (-h lists the options)`,
+		`the ${what} would have no permissions; add a policy, an identity or a templated policy (use -h to list the options)`,
 	);
 }
 
@@ -102,7 +102,10 @@ async function templatedPolicies(values: GrantsValues): Promise<readonly AclTemp
 	];
 }
 
-/** Parses `name:VALUE`, the only variable that templates have. */
+/**
+ * Parses the values of `-var`, which have the form `name:VALUE`, because `name` is the only variable that templated
+ * policies have. The last value wins.
+ */
 export function templateVariables(given: readonly string[]): { readonly Name?: string } {
 	let name: string | undefined;
 	for (const each of given) {

@@ -7,18 +7,26 @@ const kinds = ["Policies", "Roles", "ServiceIdentities", "NodeIdentities", "Temp
 export type GrantKind = (typeof kinds)[number];
 
 /**
- * Returns the permissions of a token after an update. `given` replaces the current permissions of the same kind, unless
- * `isAddedTo` returns true for that kind. `more` is always added. `keepsOthers` decides whether kinds that were not
- * given are kept.
+ * Computes a token's permissions after `acl token update`. Each kind of permission (policies, roles and so on) is
+ * handled separately:
+ *
+ * - `specified` (from options such as `-policy-name`) replaces the current permissions of its kind. If `shouldMerge`
+ *   returns true for the kind, it is added to them instead.
+ * - `appended` (from options such as `-append-policy-name`) is always added.
+ * - A kind that appears in neither is kept only if `keepsUnmentioned` is set or `shouldMerge` returns true.
  */
 export function updateGrants(
 	current: Grants,
 	{ given, more }: { readonly given: Grants; readonly more: Grants },
 	{ isAddedTo, keepsOthers }: { readonly isAddedTo: (kind: GrantKind) => boolean; readonly keepsOthers: boolean },
 ): Grants {
-	const isKept = (kind: GrantKind) =>
-		isAddedTo(kind) || (given[kind] === undefined && (keepsOthers || more[kind] !== undefined));
-	const kept = Object.fromEntries(kinds.filter(isKept).map((kind) => [kind, current[kind]]));
+	const keepsCurrent = (kind: GrantKind) => {
+		if (isAddedTo(kind)) return true;
+		if (given[kind] !== undefined) return false;
+		return keepsOthers || more[kind] !== undefined;
+	};
+
+	const kept = Object.fromEntries(kinds.filter(keepsCurrent).map((kind) => [kind, current[kind]]));
 	return mergeGrants(mergeGrants(kept, given), more);
 }
 
@@ -58,7 +66,10 @@ function union<Item>(
 	return [...current, ...more.filter((item) => !current.some((each) => isSame(each, item)))];
 }
 
-/** Compares two links. A link from the command line has either an ID or a name, not both. */
+/**
+ * Returns whether two links refer to the same policy or role. A link from the command line has either an ID or a name,
+ * so whichever it has is compared.
+ */
 function isSameLink(current: AclLink, given: AclLink): boolean {
 	return given.ID === undefined ? current.Name === given.Name : current.ID === given.ID;
 }

@@ -3,8 +3,8 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { nearest } from "../../../lib/text/nearest.ts";
 
 /**
- * Parses arguments such as `key:write app/db operator:read`. A permission is followed by a name if its resource has
- * names.
+ * Parses the permissions to check (the "needs") from arguments such as `key:write app/db operator:read`. Most
+ * permissions are followed by a name, such as a key or a service; those for `acl`, `keyring` and `operator` are not.
  */
 export function parseNeeds(words: readonly string[]): readonly NamedNeed[] {
 	const needs: NamedNeed[] = [];

@@ -31,7 +31,10 @@ export const policyFlags = {
 
 type PolicyValues = { readonly [Name in keyof typeof policyFlags]?: readonly string[] };
 
-/** Limits the size of a policy, which normally has about a page of text. A larger file is probably not a policy. */
+/**
+ * The maximum size of a policy file. A policy normally has about a page of text, so a larger file is probably something
+ * else.
+ */
 const rulesBytesMax = 1024 * 1024;
 
 /** Returns the policies that the options select, or undefined if none of these options was given. */
@@ -45,10 +48,11 @@ export async function loadPolicyOptions(values: PolicyValues, io: CommandIo): Pr
 	];
 }
 
-async function readPolicies(given: readonly string[], io: CommandIo): Promise<Policy[]> {
+async function readPolicies(options: readonly string[], io: CommandIo): Promise<Policy[]> {
 	const policies: Policy[] = [];
-	for (const each of given) {
+	for (const each of options) {
 		const { place, text } = await readRulesOption(each, io);
+		// The text can also be the output of `acl policy read`, which contains the rules among other fields.
 		const printed = parsePrintedPolicy(text);
 		const policy =
 			printed === undefined ? parsePolicy(text, place) : parsePolicy(printed.rules, `policy ${printed.name}`);
@@ -62,8 +66,8 @@ async function readPolicies(given: readonly string[], io: CommandIo): Promise<Po
 }
 
 /**
- * Returns the text of a `-rules` option. Besides a file name, it accepts `@FILE` and inline rules, as
- * `acl policy create` does. Inline rules are recognized by a brace or an equals sign.
+ * Returns the text of a `-rules` option, and a name for its source to use in messages. The option is a file name,
+ * `@FILE`, `-` for standard input, or the rules themselves, which are recognized by a brace or an equals sign.
  */
 async function readRulesOption(
 	given: string,
@@ -104,7 +108,10 @@ function renderTemplatedPolicy(name: string): Policy {
 	const template = policyTemplates.find((each) => each.name === name);
 	if (template === undefined) {
 		const known = policyTemplates.filter(({ needsName }) => !needsName).map((each) => each.name);
-		throw new DiscoError("FLAG_VALUE_INVALID", `option -templated-policy: "${name}" is not one of ${known.join(", ")}`);
+		throw new DiscoError(
+			"FLAG_VALUE_INVALID",
+			`option -templated-policy: invalid value "${name}"; expected one of ${known.join(", ")}`,
+		);
 	}
 
 	if (template.needsName) {

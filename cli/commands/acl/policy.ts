@@ -9,12 +9,13 @@ import { aclOutputFlags, fieldLines, indented, metaFields, printAclObject } from
 
 const rulesBytesMax = 1024 * 1024;
 
+/** The options that `create` and `update` share. */
 const contentFlags = {
 	description: { kind: "string", usage: "Description", placeholder: "text" },
 	rules: { kind: "string", usage: "Rules in HCL or JSON; @FILE, or - for standard input", placeholder: "rules" },
 	"valid-datacenter": {
 		kind: "list",
-		usage: "Datacenter where the policy applies (default: all); may be repeated",
+		usage: "Datacenter where the policy applies (default: all); can be repeated",
 		placeholder: "name",
 	},
 } as const;
@@ -62,7 +63,8 @@ const read = simpleCommand({
 
 const update = simpleCommand({
 	usage: "-id ID | -name NAME [options]",
-	about: "Change a policy. Options that are not given keep their value. With -id, -name is the new name.",
+	about:
+		"Change a policy. Options that are not given keep their value. To rename it, select it with -id and give the new name with -name.",
 	examples: [
 		"disco acl policy update -name web -rules @web.hcl",
 		"disco acl policy update -id 7090591a -name web-read",
@@ -138,8 +140,9 @@ async function readPolicyFields(
 }
 
 /**
- * Reads the `-rules` option. Rejects an empty file or input, which usually comes from a failed command and would revoke
- * all of the policy's permissions.
+ * Reads the `-rules` option. An empty file or empty standard input is rejected (except in compatibility mode), because
+ * it usually comes from a failed command and would revoke all of the policy's permissions. An explicit `-rules ''` is
+ * accepted.
  */
 async function readRules(given: string, io: CommandIo): Promise<string> {
 	const rules = decodeText(await readDataArgument(given, io, { maxBytes: rulesBytesMax }), "option -rules");
@@ -166,6 +169,7 @@ async function readSelectedPolicy(
 	return readOrFail(client, "policy", name, async () => (await client.acl.policyByName(name)).value);
 }
 
+/** The text and JSON formats of a policy, for `printAclObject`. */
 export const policyForm = {
 	text: (policy: AclPolicy, meta: boolean) => {
 		const fields = [
@@ -179,8 +183,9 @@ export const policyForm = {
 	},
 
 	json: (policy: AclPolicy) => {
-		const { ID, Name, Description, Rules = "", Datacenters = null, ...meta } = policy;
-		return { ID, Name, Description, Rules, Datacenters, ...meta };
+		// Always include `Rules` and `Datacenters`, and put the fields in a fixed order.
+		const { ID, Name, Description, Rules = "", Datacenters = null, ...otherFields } = policy;
+		return { ID, Name, Description, Rules, Datacenters, ...otherFields };
 	},
 };
 

@@ -16,8 +16,8 @@ interface OutputValues {
 }
 
 /**
- * Prints a value according to `-format` and `-meta`. `form.text` renders the readable form, and `form.json` returns the
- * value to print as JSON.
+ * Prints a value according to `-format` and `-meta`, and returns the exit code 0. `formats.text` renders the readable
+ * form. `formats.json`, if present, converts the value before it is printed as JSON.
  */
 export function printAclObject<Value>(
 	value: Value,
@@ -25,12 +25,9 @@ export function printAclObject<Value>(
 	io: CommandIo,
 	form: { readonly text: (value: Value, meta: boolean) => string; readonly json?: (value: Value) => unknown },
 ): number {
-	io.stdout(wantsJson(format) ? jsonText((form.json ?? identity)(value)) : form.text(value, meta));
+	if (wantsJson(format)) io.stdout(jsonText(form.json === undefined ? value : form.json(value)));
+	else io.stdout(form.text(value, meta));
 	return 0;
-}
-
-function identity<Value>(value: Value): Value {
-	return value;
 }
 
 /** Returns `Name:    value` lines. The values are in one column, which begins after `width` characters. */
@@ -54,7 +51,7 @@ export function metaFields(value: Meta, meta: boolean): readonly (readonly [stri
 	];
 }
 
-/** Indents every line. */
+/** Indents every line that is not empty. */
 export function indented(text: string, by: string): string {
 	return text.replace(/^(?=.)/gm, by);
 }

@@ -4,9 +4,12 @@ export interface PrintedPolicy {
 	readonly rules: string;
 }
 
-/** Parses the printed form of a whole policy. Returns undefined if the text contains only rules. */
+/**
+ * Extracts the name and rules from a policy as it is printed, in text or JSON form. Returns undefined if the text is
+ * anything else, such as plain rules.
+ */
 export function parsePrintedPolicy(text: string): PrintedPolicy | undefined {
-	// No line of HCL ends with a colon, so plain rules do not match.
+	// The text form has a line `Rules:`. Plain rules cannot match this, because no line of HCL ends with a colon.
 	const [, name, rules] = /^ID: .*\nName: *(.*)\n(?:.*\n)*?Rules:\n([\s\S]*)$/.exec(text) ?? [];
 	if (name !== undefined && rules !== undefined) return { name, rules };
 	return text.trimStart().startsWith("{") ? parsePrintedJson(text) : undefined;
@@ -17,7 +20,7 @@ function parsePrintedJson(text: string): PrintedPolicy | undefined {
 	try {
 		value = JSON.parse(text);
 	} catch {
-		// The rule parser will report the position of the error.
+		// Treat the text as plain rules. Their parser will report the position of the syntax error.
 		return undefined;
 	}
 

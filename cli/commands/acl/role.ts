@@ -51,7 +51,8 @@ const read = simpleCommand({
 
 const update = simpleCommand({
 	usage: "-id ID | -name NAME [options]",
-	about: "Change a role. Policies and identities are added to the existing ones. With -id, -name is the new name.",
+	about:
+		"Change a role. Policies and identities are added to the existing ones. To rename the role, select it with -id and give the new name with -name.",
 	examples: ["disco acl role update -name web -policy-name web-write"],
 	flags: {
 		...selectFlags,

@@ -4,6 +4,7 @@ import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { readSecretArgument } from "../../input/secret-argument.ts";
 
+/** Maps the TYPE argument to the token's name in the HTTP API. */
 const tokenNamesByType: Readonly<Record<string, AgentTokenName>> = {
 	agent: "agent",
 	config_file_service_registration: "config_file_service_registration",
@@ -15,19 +16,23 @@ const tokenNamesByType: Readonly<Record<string, AgentTokenName>> = {
 
 export const setAgentToken = simpleCommand({
 	usage: "[options] TYPE TOKEN",
-	about: `Set a token that the agent uses itself. TOKEN is the secret, @FILE, or - for standard input; the last two hide it from other users.
+	about: `Set a token that the agent uses itself. TOKEN is the secret, @FILE, or - for standard input; use one of the last two to keep the secret out of the process list.
 
 TYPE is default (requests without a token), agent (its own entry in the catalog), dns, config_file_service_registration (services in its files),
 recovery (its API while no server can be reached) or replication. An empty TOKEN ("") removes the token.`,
 	examples: ["disco acl set-agent-token agent @agent.token"],
 	flags: clientFlags,
+	// The second word is always the TOKEN, even if it begins with a dash.
 	literal: (words) => words.length <= 2,
 	async run({ values, rest }, io) {
 		requireArguments(rest, 2, 2, "a TYPE and a TOKEN");
 		const [type = "", given = ""] = rest;
 		const name = Object.hasOwn(tokenNamesByType, type) ? tokenNamesByType[type] : undefined;
 		if (name === undefined) {
-			throw new DiscoError("ARGUMENT_INVALID", `"${type}" is not one of ${Object.keys(tokenNamesByType).join(", ")}`);
+			throw new DiscoError(
+				"ARGUMENT_INVALID",
+				`invalid TYPE "${type}"; expected one of ${Object.keys(tokenNamesByType).join(", ")}`,
+			);
 		}
 
 		const secret = given === "" ? "" : await readSecretArgument(given, io);

@@ -36,13 +36,13 @@ them before you create them.`,
 			};
 		});
 
-		// Skip tokens that have been deleted in the meantime.
+		// Skip tokens that have been deleted since their requests were recorded.
 		const suggestions = uses
 			.filter(({ AccessorID: id }) => tokens.has(id))
 			.map((seen) => buildSuggestion(seen, tokens));
 		if (json) io.stdout(jsonText(suggestions));
 		else if (suggestions.length > 0) io.stdout(suggestions.map(suggestionText).join("\n"));
-		else io.stderr("No token needs another rule, as far as agents have observed\n");
+		else io.stderr("No token needs another rule for the requests that the agents have observed\n");
 		return 0;
 	},
 });
@@ -75,7 +75,7 @@ function suggestionText({
 	Description: description,
 	Rules: rules,
 }: Suggestion): string {
-	const from = address === undefined ? "" : `, from ${address}`;
-	const head = `${`# ${id} ${description.replaceAll(/\s+/g, " ")}`.trimEnd()}${from}`;
-	return `${head}\n${rules}\n`;
+	const tokenComment = `# ${id} ${description.replaceAll(/\s+/g, " ")}`.trimEnd();
+	const origin = address === undefined ? "" : `, from ${address}`;
+	return `${tokenComment}${origin}\n${rules}\n`;
 }

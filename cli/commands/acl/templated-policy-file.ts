@@ -30,6 +30,7 @@ function parseEntry({ key, at, value }: ConfigEntry, path: string): readonly Acl
 
 function parsePolicyBlock(name: string, block: ConfigNode): AclTemplatedPolicyLink {
 	const fields = Object.entries(plainValue(block) ?? {});
+	// Field names are case-insensitive.
 	const field = (wanted: string) => fields.find(([each]) => each.toLowerCase() === wanted)?.[1];
 	const variable = field("name");
 	const datacenters = field("datacenters");

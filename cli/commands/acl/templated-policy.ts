@@ -29,7 +29,7 @@ const list = simpleCommand({
 
 const read = simpleCommand({
 	usage: "-name NAME [options]",
-	about: "Print what a templated policy is for, and the variables that it needs. -meta prints its rules, too.",
+	about: "Print what a templated policy is for, and the variables that it needs. With -meta, also print its rules.",
 	examples: ["disco acl templated-policy read -name builtin/service -meta"],
 	flags: { ...nameFlag, ...aclOutputFlags },
 	async run({ values, rest }, io) {
@@ -65,6 +65,7 @@ export const templatedPolicy = commandGroup("Show the built-in policy templates.
 	read: { summary: "Print a templated policy", load: async () => read },
 });
 
+/** Returns the templated policy and its variables, from either `-name` and `-var`, or `-file`. */
 async function selectTemplate(values: {
 	readonly name?: string;
 	readonly var?: readonly string[];
@@ -92,5 +93,6 @@ function templateText(policy: AclTemplatedPolicy, meta: boolean): string {
 	] as const;
 
 	const schemaText = needsName ? `Schema:\n${schema}\n` : "";
-	return `${fieldLines(fields, 17)}${meta ? `${schemaText}Raw Template:\n${rules.trim()}\n` : ""}`;
+	const details = meta ? `${schemaText}Raw Template:\n${rules.trim()}\n` : "";
+	return `${fieldLines(fields, 17)}${details}`;
 }

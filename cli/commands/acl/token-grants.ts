@@ -16,6 +16,7 @@ interface TokenGrantsValues extends GrantsValues {
 	readonly "role-name"?: readonly string[];
 }
 
+/** Returns the permissions that the options grant to a token. Unlike a role, a token can also have roles. */
 export async function resolveTokenGrants(client: Client, values: TokenGrantsValues): Promise<Grants> {
 	const roles = [
 		...(values["role-name"] ?? []).map((name) => ({ Name: name })),
@@ -38,8 +39,8 @@ export const appendFlags = {
 type AppendValues = { readonly [Name in keyof typeof appendFlags]?: readonly string[] };
 
 /**
- * Returns the permissions that the `-append-...` options grant. `-var` applies to them if `-append-templated-policy`
- * was given.
+ * Returns the permissions that the `-append-...` options grant. It treats each of them like the option without that
+ * prefix. `-var` is used only if `-append-templated-policy` was specified.
  */
 export function appendedGrants(
 	client: Client,
@@ -52,8 +53,6 @@ export function appendedGrants(
 	const given = Object.fromEntries(unprefixed.filter(([, value]) => value !== undefined));
 
 	const { "append-templated-policy": templates, var: variables } = values;
-	return resolveTokenGrants(client, {
-		...given,
-		...(templates === undefined || variables === undefined ? {} : { var: variables }),
-	});
+	const usesVariables = templates !== undefined && variables !== undefined;
+	return resolveTokenGrants(client, usesVariables ? { ...given, var: variables } : given);
 }

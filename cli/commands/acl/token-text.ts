@@ -6,6 +6,7 @@ import { fieldLines, formatGoTime, indented, metaFields } from "./print.ts";
 
 const labelWidth = 18;
 
+/** The text and JSON formats of a token, for `printAclObject`. */
 export const tokenForm = { text: tokenText, json: tokenJson };
 
 function tokenText(token: AclToken, meta: boolean): string {
@@ -17,18 +18,22 @@ function tokenJson({ CreateIndex, ModifyIndex, ...token }: AclToken): object {
 	return { CreateIndex, ModifyIndex, ...token };
 }
 
+/**
+ * The formats of a list of tokens. Consul's list has a `Legacy` field, so it is printed too, although it is always
+ * false.
+ */
 export const tokensForm = {
 	text: (tokens: readonly AclToken[], meta: boolean) => tokens.map((token) => listEntryText(token, meta)).join("\n"),
 	json: (tokens: readonly AclToken[]) => tokens.map((token) => ({ ...tokenJson(token), Legacy: false })),
 };
 
 function listEntryText(token: AclToken, meta: boolean): string {
-	const head = tokenFields(token, false);
-	const metaLines = metaFields(token, meta);
-	return fieldLines([...head, ["Legacy", "false"], ...metaLines], labelWidth) + grantsText(token);
+	// In a list, the fields from `-meta` come after `Legacy`.
+	const fields = [...tokenFields(token), ["Legacy", "false"] as const, ...metaFields(token, meta)];
+	return fieldLines(fields, labelWidth) + grantsText(token);
 }
 
-function tokenFields(token: AclToken, meta: boolean): readonly (readonly [string, string])[] {
+function tokenFields(token: AclToken, meta = false): readonly (readonly [string, string])[] {
 	return [
 		["AccessorID", token.AccessorID],
 		["SecretID", token.SecretID],
@@ -42,9 +47,10 @@ function tokenFields(token: AclToken, meta: boolean): readonly (readonly [string
 	];
 }
 
+/** The formats for `acl token read -expanded`. */
 export const expandedTokenForm = { text: expandedText, json: expandedJson };
 
-/** Formats a token together with the rules of everything that it refers to. */
+/** Formats a token together with the rules of its policies, identities and roles. */
 function expandedText(token: AclToken, meta: boolean): string {
 	const policies = new Map((token.ExpandedPolicies ?? []).map((policy) => [policy.ID, policy]));
 	const roles = (token.ExpandedRoles ?? []).map(
@@ -56,7 +62,7 @@ function expandedText(token: AclToken, meta: boolean): string {
 		fieldLines(tokenFields(token, meta), labelWidth),
 		formatGrantRules(token, policies),
 		...(roles.length === 0 ? [] : [`Roles:\n${roles.join("")}`]),
-		`Without a matching rule, agent ${token.ResolvedByAgent ?? ""} decides:\n`,
+		`Defaults when no rule matches (from agent ${token.ResolvedByAgent ?? ""}):\n`,
 		fieldLines(
 			[
 				["Default Policy", token.AgentACLDefaultPolicy ?? ""],
@@ -67,6 +73,10 @@ function expandedText(token: AclToken, meta: boolean): string {
 	].join("");
 }
 
+/**
+ * Formats the policies and identities of a token or role, each with its rules. `policies` holds the full policies by
+ * ID.
+ */
 function formatGrantRules(grants: AclToken | AclRole, policies: ReadonlyMap<string, AclPolicy>): string {
 	return [
 		section("Policies", grants.Policies, ({ ID: id = "", Name: name = "" }) => {

@@ -67,7 +67,7 @@ const create = simpleCommand({
 
 const read = simpleCommand({
 	usage: "-accessor-id ID | -self [options]",
-	about: "Print a token. Its secret is hidden if your own token lacks acl:write.",
+	about: "Print a token. Its secret is hidden if your own token does not have acl:write.",
 	examples: ["disco acl token read -self", "disco acl token read -accessor-id 7090591a -expanded"],
 	flags: {
 		...accessorFlag,
@@ -83,6 +83,7 @@ const read = simpleCommand({
 		}
 
 		const token = await withClient(values, io, async (client, options) => {
+			// With -self and -expanded, the token is read again by its ID, because only that endpoint can expand it.
 			const own = self ? (await client.acl.selfToken(options)).value : undefined;
 			if (own !== undefined && !expanded) return own;
 			const id = own?.AccessorID ?? (await resolveAccessorId(client, given ?? ""));
@@ -92,6 +93,7 @@ const read = simpleCommand({
 	},
 });
 
+/** Consul's older way to add permissions. These options still work, but are hidden in favour of `-append-...`. */
 const mergeFlags = {
 	"merge-policies": { kind: "bool", usage: "Add policies instead of replacing them", hidden: true },
 	"merge-roles": { kind: "bool", usage: "Add roles instead of replacing them", hidden: true },
@@ -131,6 +133,7 @@ them. Everything else stays as it is.`,
 			const id = await resolveAccessorId(client, given);
 			const token = await readOrFail(client, "token", id, async () => (await client.acl.token(id)).value);
 
+			// `-var` belongs to `-append-templated-policy` if that is specified, and to `-templated-policy` otherwise.
 			const hasAppended = values["append-templated-policy"] !== undefined;
 			const { var: variables, ...others } = values;
 			const grants = updateGrants(
@@ -144,7 +147,8 @@ them. Everything else stays as it is.`,
 						const option = mergeOptions[kind];
 						return option !== undefined && values[option] === true;
 					},
-					// Consul removes the permissions that the command line does not mention.
+					// Consul removes the kinds of permissions that the command line does not mention, so do that only in
+					// compatibility mode.
 					keepsOthers: !isCompatible(io),
 				},
 			);
@@ -205,7 +209,7 @@ const remove = simpleCommand({
 
 const list = simpleCommand({
 	usage: "[options]",
-	about: "Print all tokens. Their secrets are hidden if your own token lacks acl:write.",
+	about: "Print all tokens. Their secrets are hidden if your own token does not have acl:write.",
 	flags: aclOutputFlags,
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");

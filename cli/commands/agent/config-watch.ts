@@ -2,17 +2,20 @@ import { type BigIntStats, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 
 /**
- * How often the files are checked. A check needs only a few system calls and misses no change. The kernel's
+ * How often the files are checked for changes. Polling needs only a few system calls and misses no change. The kernel's
  * notifications are less reliable: they are lost if a file changes while the watch is being set up, and network file
  * systems never send them.
  */
 const pollMs = 500;
 
-/** Watches the configuration files. Create it before reading them, so that it notices a change in between. */
+/**
+ * Watches the configuration files. Create it before reading them, so that a change between reading them and calling
+ * `start` is noticed.
+ */
 export interface ConfigWatch {
 	/**
-	 * Calls `onChange` when files (or files in the directories) were written, added or removed and have then stayed the
-	 * same for one more poll. Continues until `stop`. Implements `auto_reload_config`.
+	 * Starts polling, which implements `auto_reload_config`. Calls `onChange` after files (or files in the directories)
+	 * have been written, added or removed, once they have stayed the same for one more poll.
 	 */
 	start(onChange: () => void): void;
 	stop(): void;
@@ -29,7 +32,7 @@ export function watchConfig(paths: readonly string[]): ConfigWatch {
 		start(onChange) {
 			timer = setInterval(() => {
 				const current = fingerprint(paths);
-				// Files are often written in several steps, so wait until nothing changes any more.
+				// Files are often written in several steps, so report a change only when two polls in a row agree.
 				if (current !== reported && current === previous) {
 					reported = current;
 					onChange();
@@ -43,11 +46,15 @@ export function watchConfig(paths: readonly string[]): ConfigWatch {
 	};
 }
 
-/** Returns the names, sizes, times and inodes of the files. A file that cannot be read counts as missing. */
+/**
+ * Returns a string that changes whenever one of the files does. It lists their names, sizes, modification times and
+ * inodes. A file that cannot be read counts as missing.
+ */
 function fingerprint(paths: readonly string[]): string {
 	return paths.flatMap((path) => listFiles(path).map((file) => `${file} ${describeFile(file)}`)).join("\n");
 }
 
+/** Returns the files in a directory, or the path itself if it is not a readable directory. */
 function listFiles(path: string): readonly string[] {
 	try {
 		return readdirSync(path)

@@ -9,7 +9,7 @@ type Settings = NonNullable<RuntimeConfig["log"]["file"]>;
 
 /** A log that starts a new file when the current one is too large or too old. */
 export interface LogFile {
-	/** Writes a line and never throws. Of several failures in a row, only the first is reported through `onProblem`. */
+	/** Writes a line and never throws. If several writes fail in a row, only the first failure is reported. */
 	write(line: string): void;
 	close(): void;
 }
@@ -28,6 +28,7 @@ interface OpenFile {
 	readonly path: string;
 	readonly fd: number;
 	readonly inode: number;
+	/** When the file was created, by the monotonic clock. */
 	readonly sinceMs: number;
 	sizeBytes: number;
 	checkedAtMs: number;
@@ -61,7 +62,8 @@ export function openLogFile(settings: Settings, { clock, onProblem, compat = fal
 		if (current !== undefined) closeSync(current.fd);
 
 		const { size, ino, birthtimeMs } = fstatSync(fd);
-		// A file from an earlier run keeps its age, if the file system stores the creation time.
+		// When appending to a file from an earlier run, count its age from its creation, so that restarts do not postpone
+		// rotation. Some file systems do not store the creation time.
 		const ageMs = size > 0 && birthtimeMs > 0 ? Math.max(0, clock.nowMs() - birthtimeMs) : 0;
 		const nowMs = clock.monotonicMs();
 		current = { path, fd, inode: ino, sinceMs: nowMs - ageMs, sizeBytes: size, checkedAtMs: nowMs };
@@ -73,15 +75,19 @@ export function openLogFile(settings: Settings, { clock, onProblem, compat = fal
 		open();
 	}
 
-	/** Removes all but the newest `filesMax` old files. */
+	/** Removes all but the newest `filesMax` rotated files. With 0, all are kept, and with a negative number, none. */
 	function removeOld(): void {
 		if (settings.filesMax === 0) return;
 		const names = rotatedFileNames(readdirSync(dir), stem, extension);
+		// With `compat`, the current file also has a timestamp, so it is among these names.
 		const keep = Math.max(0, settings.filesMax) + (compat ? 1 : 0);
 		for (const name of names.slice(0, Math.max(0, names.length - keep))) unlinkSync(join(dir, name));
 	}
 
-	/** Returns whether the open file was moved or replaced by another program. */
+	/**
+	 * Returns whether another program has moved or replaced the open file. It checks at most once per
+	 * `moveCheckIntervalMs`, and returns false in between.
+	 */
 	function wasMoved(file: OpenFile): boolean {
 		const nowMs = clock.monotonicMs();
 		if (nowMs - file.checkedAtMs < moveCheckIntervalMs) return false;
@@ -91,7 +97,8 @@ export function openLogFile(settings: Settings, { clock, onProblem, compat = fal
 
 	function needsRotation({ sinceMs, sizeBytes }: OpenFile): boolean {
 		const isOld = clock.monotonicMs() - sinceMs >= settings.ageMsMax;
-		return sizeBytes > 0 && (isOld || (settings.sizeBytesMax > 0 && sizeBytes >= settings.sizeBytesMax));
+		const isLarge = settings.sizeBytesMax > 0 && sizeBytes >= settings.sizeBytesMax;
+		return sizeBytes > 0 && (isOld || isLarge);
 	}
 
 	try {
@@ -112,7 +119,7 @@ export function openLogFile(settings: Settings, { clock, onProblem, compat = fal
 				current.sizeBytes += writeSync(current.fd, line);
 				hasFailed = false;
 			} catch (error) {
-				// A full disk must neither stop the agent nor flood the other log with errors.
+				// A full disk must not stop the agent. Report only the first failure, to avoid one error message per log line.
 				if (!hasFailed) onProblem(`log_file ${settings.path} cannot be written: ${errorMessage(error)}`);
 				hasFailed = true;
 			}

@@ -12,10 +12,14 @@ export const catalogNodes = simpleCommand({
 	flags: {
 		detailed: { kind: "bool", usage: "Print full IDs, tagged addresses and metadata" },
 		...formatFlags,
-		filter: { kind: "string", usage: "Only nodes that match this expression", placeholder: "expression" },
+		filter: { kind: "string", usage: "Print only nodes that match this expression", placeholder: "expression" },
 		near: { kind: "string", usage: "Sort by distance from this node", placeholder: "node" },
-		"node-meta": { kind: "list", usage: "Only nodes with this metadata; may be repeated", placeholder: "key=value" },
-		service: { kind: "string", usage: "Only nodes with this service", placeholder: "name" },
+		"node-meta": {
+			kind: "list",
+			usage: "Print only nodes with this metadata; can be repeated",
+			placeholder: "key=value",
+		},
+		service: { kind: "string", usage: "Print only nodes with this service", placeholder: "name" },
 		...serverFlags,
 		...clientFlags,
 	},
@@ -30,13 +34,14 @@ export const catalogNodes = simpleCommand({
 		};
 		const nodes = await withClient(values, io, async (client, read): Promise<readonly NodeRecord[]> => {
 			if (values.service === undefined) return (await client.catalog.nodes({ ...read, ...options })).value;
+			// This endpoint returns one entry per instance, so reduce them to one per node.
 			const entries = (await client.catalog.service(values.service, { ...read, ...options })).value;
 			const byName = new Map(entries.map((entry) => [entry.Node, { ...entry, Meta: entry.NodeMeta }]));
 			return [...byName.values()];
 		});
 
 		if (nodes.length === 0) {
-			io.stderr("No node matches\n");
+			io.stderr("No matching nodes were found\n");
 			return 0;
 		}
 
