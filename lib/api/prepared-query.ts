@@ -27,16 +27,17 @@ export interface PreparedQuery {
 	readonly Template?: { readonly Type: string; readonly Regexp?: string; readonly RemoveEmptyTags?: boolean };
 }
 
+/** The result of executing a prepared query. */
 export interface PreparedQueryAnswer {
 	readonly Service: string;
 	readonly Nodes: readonly ServiceEntry[];
 	readonly DNS: { readonly TTL: string };
 	readonly Datacenter: string;
-	/** Number of datacenters that were tried without success before this one. */
+	/** The number of datacenters that were tried without success before `Datacenter` returned this result. */
 	readonly Failovers: number;
 }
 
-/** The query that would run for a name. */
+/** The query that would be executed for a name, with its template filled in. */
 export interface PreparedQueryExplanation {
 	readonly Query: PreparedQuery;
 }

@@ -2,13 +2,17 @@ import { toolProblemCodes } from "./consumers.ts";
 import type { LostServer } from "./operator.ts";
 import type { MergedRoute } from "./routes.ts";
 
-/** These codes mean that something could not be read, so other problems may have gone undetected. */
+/**
+ * The codes of problems that mean that some data could not be read, so other problems may have gone undetected.
+ *
+ * In this file, long lists are split into groups of related codes only to keep them compact.
+ */
 export const unknownCodes = [
 	...(["starting", "token-limited", "datacenter-remote", "servers-unknown", "services-unknown"] as const),
 	...(["nodes-unknown", "routes-unknown", "gossip-keys-unknown", "route-missing"] as const),
 ];
 
-/** These codes mean that the CLI cannot query the agent. An agent never reports them. */
+/** The codes of problems that mean that the CLI cannot query the agent. An agent never reports them. */
 export const noAgentCodes = [
 	"agent-unreachable",
 	"agent-silent",
@@ -17,7 +21,7 @@ export const noAgentCodes = [
 	"port-taken",
 ] as const;
 
-/** These codes explain why an agent cannot join other agents. */
+/** The codes of problems that explain why an agent cannot join other agents. */
 export const joinCodes = [
 	...(["datacenter-differs", "discovery-failed", "gossip-key-differs", "join-failed", "join-unreachable"] as const),
 	"node-id-double",
@@ -50,10 +54,10 @@ export const problemCodes = /* @__PURE__ */ [
 	["certificate-expired", "certificate-early", "certificate-expires"] as const,
 ].flat();
 
-/** A newer agent may send additional codes. */
+/** A known problem code. A newer agent may send codes that this type does not list. */
 export type ProblemCode = (typeof problemCodes)[number];
 
-/** These codes mean that a balancer's routes may be broken or unknown. */
+/** The codes of problems that mean that a balancer's routes may be broken or unknown. */
 export const balancerCodes: readonly ProblemCode[] = [
 	...(["starting", "routes-unknown", "route-missing", "balancer-missing", "balancer-not-ready"] as const),
 	...(["dns-record-foreign", "dns-records-failed", "public-address-unknown"] as const),
@@ -66,12 +70,12 @@ export const balancerCodes: readonly ProblemCode[] = [
 export interface Problem {
 	readonly Code: ProblemCode;
 	/**
-	 * `failure`: clients are affected, or data is at risk. `warning`: it may become a failure, or something has no effect
-	 * or is unknown.
+	 * - `failure`: clients are affected, or data is at risk.
+	 * - `warning`: the problem may become a failure, a setting has no effect, or some data is unknown.
 	 */
 	readonly Severity: "warning" | "failure";
 	readonly Subject: { readonly Kind: "route" | "service" | "node" | "cluster" | "tool"; readonly Name: string };
-	/** When it began. If that is not recorded, this is the time at which the agent first noticed it. */
+	/** When the problem began. If that is not recorded, this is the time at which the agent first noticed the problem. */
 	readonly Since: string;
 	/** The failure and its cause. */
 	readonly Text: string;
@@ -81,7 +85,10 @@ export interface Problem {
 	readonly Reason?: string;
 	/** For services and routes: how many instances receive requests, and how many there are in total. */
 	readonly Instances?: ReadyCount;
-	/** Set if another problem in the list covers this one, so that a short list can omit it. */
+	/**
+	 * Set if this problem only adds detail to another one in the list, such as the failing check of a service that is
+	 * down. A short list can omit it.
+	 */
 	readonly IsDetail?: true;
 }
 
@@ -90,7 +97,7 @@ interface ReadyCount {
 	readonly Total: number;
 }
 
-/** The response of `/v1/disco/verdict`. */
+/** The status of a datacenter with all its problems, as `/v1/disco/verdict` returns it. */
 export interface Verdict {
 	/** `unknown` means that no problem was found, but something could not be read. */
 	readonly Status: "ok" | "unknown" | "warning" | "failure";
@@ -110,7 +117,7 @@ export interface Verdict {
 	readonly Balancers?: readonly {
 		readonly Host: string;
 		readonly RoutesLeftOut: number;
-		/** Agents up to 0.5.0 send neither of these. */
+		/** Agents up to version 0.5.0 send neither `Node` nor `StartedAt`. */
 		readonly Node?: string;
 		readonly StartedAt?: string;
 	}[];
@@ -125,7 +132,7 @@ export interface VerdictOverview {
 	/** `address:port` of the leader; empty if there is no leader. */
 	readonly Leader: string;
 	readonly FailureTolerance: number;
-	/** Empty if they could not be read. */
+	/** Empty if the servers could not be read. */
 	readonly Servers: readonly {
 		readonly ID: string;
 		readonly Node: string;
@@ -135,8 +142,9 @@ export interface VerdictOverview {
 		readonly Leader: boolean;
 		readonly EntriesBehind: number;
 	}[];
-	/** Null if they could not be read. */
+	/** The failed servers that autopilot has removed; null if they could not be read. */
 	readonly LostServers: readonly LostServer[] | null;
+	/** Present only if the queried agent is a server that keeps its log in etcd. */
 	readonly Etcd?: {
 		readonly Endpoint: string;
 		readonly Version: string;
@@ -151,7 +159,7 @@ export interface VerdictOverview {
 	/** The newest backup; null if no server has one. */
 	readonly Backup: { readonly Node: string; readonly Time: string; readonly AgeSeconds: number } | null;
 	readonly Certificates: readonly { readonly Source: string; readonly ValidUntil: string }[];
-	/** How many of each kind are healthy. `Services` is null if they could not be read. */
+	/** How many servers, nodes, routes and services are healthy. `Services` is null if the services could not be read. */
 	readonly Healthy: Readonly<Record<"Servers" | "Nodes" | "Routes", ReadyCount>> & {
 		readonly Services: ReadyCount | null;
 	};

@@ -12,7 +12,7 @@ export interface LoggedRequest {
 	readonly Host: string;
 	/** The path without the query string. */
 	readonly Path: string;
-	/** 0 if no status was sent to the client. */
+	/** The HTTP status code, or 0 if none was sent to the client. */
 	readonly Status: number;
 	readonly DurationMs: number;
 	/** The address of the route, and its service. Both are empty if no route matched. */
@@ -26,6 +26,7 @@ export interface LoggedRequest {
 	readonly Cause: string;
 }
 
+/** A query for the requests that the balancers have logged. */
 export interface RequestLogQuestion {
 	/** Selects requests by host (or wildcard) and path prefix. If empty, it selects all requests. */
 	readonly Address: string;
@@ -33,16 +34,19 @@ export interface RequestLogQuestion {
 	readonly Route: string;
 	/** The `Cursor` of an earlier response. Only requests logged since then are returned. */
 	readonly After: string;
-	/** Makes the balancers log successful requests for a few seconds. They are returned only with `After`. */
+	/** Makes the balancers log successful requests too, for a few seconds. Those are returned only if `After` is set. */
 	readonly Follow: boolean;
 	/** Maximum number of requests from each balancer. */
 	readonly Limit: number;
 }
 
-/** The properties of a balancer that matter for its log and its bans. */
+/** Describes what one balancer supports with regard to request logs and client bans. */
 export interface LoggingBalancer {
 	readonly Node: string;
-	/** `Logs` and `Bans` are false for nginx, and for a template that lacks the necessary lines. */
+	/**
+	 * Whether the balancer can log requests, and whether it can ban clients. Both are false for nginx, and for a custom
+	 * template that lacks the necessary lines.
+	 */
 	readonly Logs: boolean;
 	readonly Bans: boolean;
 	readonly TrustedProxies: readonly string[];
@@ -52,8 +56,9 @@ export interface LoggingBalancer {
 export interface RequestLog {
 	/** The oldest request comes first. */
 	readonly Requests: readonly LoggedRequest[];
+	/** Marks the end of this response. Pass it as `After` to get only newer requests. */
 	readonly Cursor: string;
-	/** Whether requests since `After` may be missing, because there were too many. */
+	/** Whether some of the requests logged since `After` may be missing, because there were too many. */
 	readonly HasGap: boolean;
 	readonly Balancers: readonly LoggingBalancer[];
 	/** The nodes whose balancers did not respond. */
@@ -73,13 +78,19 @@ export interface BalancerLog extends Omit<LoggingBalancer, "Node"> {
 /** A query as the leader forwards it to a balancer. */
 export interface BalancerQuestion extends Omit<RequestLogQuestion, "After"> {
 	readonly ID: number;
-	/** The `Last` of an earlier response, or -1. */
+	/**
+	 * Only requests with a higher sequence number are returned. Pass the `Last` of an earlier response, or -1 if there
+	 * was none.
+	 */
 	readonly After: number;
 	/** Turns this into a traffic query. Balancers up to 0.4.0 ignore it and send an empty log. */
 	readonly Traffic?: TrafficQuestion;
 }
 
-/** The body of `PUT /v1/disco/requests`, with which a balancer responds to one query and waits for the next. */
+/**
+ * The body of `PUT /v1/disco/requests`. Balancers long-poll this endpoint: each request delivers the result of the
+ * previous query, if any, and waits for the next query.
+ */
 export interface BalancerTurn {
 	/** Identifies the balancer's process, with up to 32 letters and digits. */
 	readonly Balancer: string;
@@ -88,5 +99,7 @@ export interface BalancerTurn {
 	readonly Log?: BalancerLog;
 }
 
-/** The maximum number of failed requests that a balancer keeps, and of requests in one response. */
+/**
+ * The maximum number of failed requests that a balancer keeps. It also limits the number of requests in one response.
+ */
 export const loggedRequestsMax = 1_000;

@@ -1,26 +1,29 @@
 /** A route as one balancer serves it, or a service's claim to an address that the balancer has rejected. */
 export interface RouteReport {
 	/**
-	 * As in the label, without `https://`: `shop.example.com/api`, `http://old.example.com`, `tcp://:5432`. Empty if the
-	 * label has none.
+	 * The address as written in the route's label, without `https://`: `shop.example.com/api`, `http://old.example.com`,
+	 * `tcp://:5432`. Empty if the label contains no address.
 	 */
 	readonly Address: string;
 	readonly Service: string;
 	/**
-	 * The Compose project of a route that restricts its callers, or `-` if it has no project. Several projects can use
-	 * the same address.
+	 * Set only for a route that restricts its callers: the route's Compose project, or `-` if it has none. Such routes
+	 * are scoped to their project, so several projects can use the same address.
 	 */
 	readonly Project?: string;
 	/** The exact path that the route matches, as set by Traefik's `Path`. Longer paths go to other routes. */
 	readonly WholePath?: string;
 	/**
-	 * `degraded`: the route responds, but has a problem. `refused`: this service receives no requests for the address.
+	 * - `ok`: the route has no problem.
+	 * - `degraded`: the route responds, but has a problem.
+	 * - `down`: the route cannot serve requests.
+	 * - `refused`: the balancer rejected the service's claim, so this service receives no requests for the address.
 	 */
 	readonly State: "ok" | "degraded" | "down" | "refused";
 	/** How many instances receive requests, and how many there are in total. */
 	readonly Ready: number;
 	readonly Total: number;
-	/** The first problem is the most important one. */
+	/** Descriptions of the route's problems, with the most important one first. */
 	readonly Problems: readonly string[];
 	/** The kind of the first problem. Absent if there is no problem, and in the reports of balancers up to 0.3.0. */
 	readonly Cause?: RouteCause;
@@ -31,7 +34,10 @@ export interface RouteReport {
 	 * the balancer started. Balancers up to 0.5.0 never send it.
 	 */
 	readonly ServedAt?: string;
-	/** Where the route deviates from its labels without weakening any protection. Warnings do not affect `State`. */
+	/**
+	 * Describes the ways in which the route differs from what its labels request. None of them weakens the route's
+	 * protection, so they do not affect `State`.
+	 */
 	readonly Warnings?: readonly string[];
 	/** Readable descriptions of the options, such as "limit 100/10s". They contain no secrets. */
 	readonly Options: readonly string[];
@@ -41,6 +47,7 @@ export interface RouteReport {
 	readonly Instances: readonly RouteInstanceReport[];
 }
 
+/** The possible causes of a route's problem. */
 export const routeCauses = [
 	/** A label, a partial or a user list is invalid or missing. */
 	"invalid",
@@ -50,9 +57,11 @@ export const routeCauses = [
 	"reserved",
 	/** The route has no instances left, or all of them are draining. */
 	"no-instance",
+	/** An instance's health check is failing. */
 	"check-failing",
 	/** The balancer cannot connect to an instance. */
 	"unreachable",
+	/** The route's certificate is missing or has a problem. */
 	"certificate",
 	/** The forward auth service (`ROUTE_FORWARD_AUTH`) has no instances. */
 	"login-service",
@@ -72,20 +81,26 @@ export const routeCauses = [
 
 export type RouteCause = (typeof routeCauses)[number];
 
+/** An instance of a route, as a balancer reports it. */
 export interface RouteInstanceReport {
 	readonly ID: string;
 	readonly Node: string;
 	/** `ADDRESS:PORT` */
 	readonly Address: string;
-	/** `invalid` means that its labels or its address are invalid. */
+	/**
+	 * - `ready`: the instance receives requests.
+	 * - `draining`: it receives no new requests.
+	 * - `critical`: its health check is failing.
+	 * - `invalid`: its labels or its address are invalid.
+	 */
 	readonly State: "ready" | "draining" | "critical" | "invalid";
 	/** Whether the balancer can connect to it; absent if it has not tried. */
 	readonly Reachable?: boolean;
 	/** Set while outlier ejection keeps the instance out of rotation. Its state is then `draining`. */
 	readonly Ejected?: true;
 	/**
-	 * How a disco-edge balancer in a cluster reaches a container: on the same machine, over the mTLS link, through a
-	 * published port, or not at all.
+	 * How a disco-edge balancer in a cluster reaches a container: on the same machine (`local`), over the mTLS link
+	 * (`linked`), through a published port (`published`), or not at all (`down`).
 	 */
 	readonly Way?: "local" | "linked" | "published" | "down";
 	/** Replaces `Way` in a merged route, with an element for each balancer. */
@@ -113,16 +128,17 @@ export interface RouteTraffic {
 }
 
 /**
- * A route as all balancers together serve it. Its traffic is the sum of theirs, and its state is the worst of theirs.
- * However, it is no worse than degraded as long as some balancer is serving its visitors.
+ * A route with the reports of all balancers combined. Its traffic is the sum over the balancers, and its state is the
+ * worst one that any of them reports. However, the state is no worse than `degraded` as long as at least one balancer
+ * is serving the route's visitors.
  */
 export interface MergedRoute extends RouteReport {
 	/**
-	 * Set if the balancers that detected the problem have restarted or stopped reporting, and no successful request has
-	 * cleared it since.
+	 * Set if the problem is only remembered: the balancers that detected it have restarted or stopped reporting, and no
+	 * request has succeeded since then to show that it is over.
 	 */
 	readonly IsUnconfirmed?: true;
-	/** The balancers that report it. */
+	/** The balancers that report this route. */
 	readonly Balancers: readonly {
 		readonly Host: string;
 		readonly State: RouteReport["State"];

@@ -1,13 +1,20 @@
 /**
  * The gossip tags with which servers announce their condition, so that every agent knows it without a request or
- * additional permissions. `quota` is the server's quota in bytes. `state` is the percentage of the quota in use, and is
- * set once it reaches `stateWarningPercent`. `fault` is a `ServerFault`.
+ * additional permissions.
+ *
+ * - `quota`: the maximum size of the server's state, in bytes.
+ * - `state`: the percentage of the quota in use. It is set only once it reaches `stateWarningPercent`.
+ * - `fault`: a `ServerFault`.
  */
 export const conditionTags = { quota: "disco_quota", state: "disco_state", fault: "disco_fault" } as const;
 
-/** The reason why a server cannot write. `disk-low` is only an early warning: the server can still write. */
+/**
+ * The reason why a server cannot write. `log-failed` means that it has stopped its replicated log after an error.
+ * `disk-low` is only an early warning: the server can still write.
+ */
 export type ServerFault = "disk-full" | "disk-low" | "log-failed" | "etcd-full" | "etcd-unreachable";
 
+/** A warning is reported once the state uses this percentage of its quota. */
 export const stateWarningPercent = 70;
 
 /** A disk with less free space than this counts as nearly full. */

@@ -24,7 +24,7 @@ export interface ServiceSummary {
 	readonly ConnectedWithGateway: boolean;
 }
 
-/** An element of `/v1/internal/ui/services?brief` (disco only). */
+/** An element of `/v1/internal/ui/services?brief`, which Consul does not support. */
 export interface BriefServiceSummary
 	extends Pick<
 		ServiceSummary,
@@ -61,13 +61,13 @@ export interface BriefServiceSummary
 	readonly HasRoutes?: true;
 }
 
-/** An element of `/v1/internal/ui/nodes?brief` (disco only). */
+/** An element of `/v1/internal/ui/nodes?brief`, which Consul does not support. */
 export interface BriefNodeSummary extends Pick<NodeRecord, "ID" | "Node" | "Address" | "Meta"> {
 	/** The worst status of the node's own checks, excluding its services' checks. */
 	readonly Status: HealthState;
 	/** When a status last changed, or something was added or removed. Absent if that is not known. */
 	readonly ChangedAt?: string;
-	/** Why the worst of these checks fails, on one line. Empty if all pass. */
+	/** Why the worst of the node's own checks fails, on one line. Empty if all of them pass. */
 	readonly Reason: string;
 	readonly ServiceCount: number;
 	/** Number of instances that are down because of their own checks or the node's. Those in maintenance do not count. */

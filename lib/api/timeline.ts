@@ -21,7 +21,10 @@ export interface TimelineEntry {
 	readonly ServiceID?: string;
 	readonly CheckID?: string;
 	readonly CheckName?: string;
-	/** If one write changed many keys, this is their directory followed by `*`, and `Changes` is their number. */
+	/**
+	 * The key that changed. If one write changed many keys, this is their directory followed by `*`, and `Changes` is the
+	 * number of keys.
+	 */
 	readonly Key?: string;
 	readonly Session?: string;
 	readonly Before?: string | null;
@@ -32,9 +35,12 @@ export interface TimelineEntry {
 	readonly Author?: string;
 	/** The note that the author attached to the change. */
 	readonly Note?: string;
-	/** Set if the entry summarizes many changes to a flapping object. `Time` is then the time of the last change. */
+	/**
+	 * Set if the entry summarizes many changes to a flapping object: the number of changes. `Time` is then the time of
+	 * the last one.
+	 */
 	readonly Changes?: number;
-	/** Time of the first of these changes. */
+	/** The time of the first change that the entry summarizes. */
 	readonly FirstTime?: string;
 }
 
@@ -44,6 +50,6 @@ export interface Timeline {
 	readonly HistorySince?: string;
 	/** Newest first. */
 	readonly Entries: readonly TimelineEntry[];
-	/** Set if there may be older entries: pass it as `after` to read them. */
+	/** Set if there may be older entries. Pass it as the `after` parameter to read them. */
 	readonly Next?: string;
 }

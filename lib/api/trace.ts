@@ -1,9 +1,9 @@
-/** The steps that a change goes through, in order. */
+/** The steps that a change goes through, in order. `TraceStep.Name` explains each one. */
 export type TraceStepName = "event" | "register" | "raft" | "watch" | "render" | "command" | "runtime";
 
 /**
- * The steps that one of disco's tools took in response to a service change. The tool reports them in its announcement,
- * with times from its own clock.
+ * The steps that one of disco's tools (such as the registrator or disco-template) took for a service change. The tool
+ * includes them in the announcement that it sends to its agent, with times from its own clock.
  */
 export interface ToolChange {
 	readonly Service: string;
@@ -12,8 +12,8 @@ export interface ToolChange {
 	/** The file or backend that the tool updated; empty if it registered the instance. */
 	readonly Target: string;
 	/**
-	 * The tool received the changes with indexes above `Since` and up to `Index`. Both are 0 if it registered the
-	 * instance.
+	 * The tool handled the changes whose log index is greater than `Since` and at most `Index`. Both are 0 if the tool
+	 * itself registered the instance.
 	 */
 	readonly Since: number;
 	readonly Index: number;
@@ -62,9 +62,9 @@ export interface Trace {
 	readonly Node: string;
 	/** Name of the check; empty if the instance itself changed. */
 	readonly Check: string;
-	/** As in `/v1/disco/timeline`: absent if the instance is new. */
+	/** The value before the change, as in `/v1/disco/timeline`. Absent if the instance is new. */
 	readonly Before?: string;
-	/** Absent if the instance was removed. */
+	/** The value after the change. Absent if the instance was removed. */
 	readonly After?: string;
 	/** Time from the start of the first step to the end of the last. */
 	readonly TotalMs: number;

@@ -10,9 +10,9 @@ export interface TrafficCounts {
 	readonly ServerErrors: number;
 	/** Resets, timeouts, invalid responses, and failed connections that were not retried. */
 	readonly Broken: number;
-	/** The estimated total time spent waiting for the headers of `Responses`. */
+	/** The estimated total time spent waiting for response headers, summed over all `Responses`. */
 	readonly ResponseMs: number;
-	/** The longest such wait that the HAProxy process has seen, even before the period. */
+	/** The longest wait for response headers that the HAProxy process has seen, even if it was before the period. */
 	readonly SlowestMs: number;
 	/** Requests that are in progress at the end of the period, including streams. */
 	readonly Open: number;
@@ -24,28 +24,32 @@ export interface TrafficCounts {
 export const trafficSubjectsMax = 100;
 export const probeTokenLengthMax = 64;
 
+/** A query for the traffic that the balancers have measured. */
 export interface TrafficQuestion {
 	/** Selects the routes with these addresses, and those of these services. */
 	readonly Routes: readonly string[];
 	readonly Services: readonly string[];
 	/**
-	 * `counts` reads HAProxy's current counters. `summary` returns the last hour, minute by minute. `history` adds the
-	 * instances and marks.
+	 * - `counts` returns HAProxy's current counters.
+	 * - `summary` returns each route's totals for the last hour, minute by minute.
+	 * - `history` also returns a series for each instance, and the events to mark in charts.
 	 */
 	readonly View: "counts" | "summary" | "history";
 	/**
-	 * A token chosen by the caller, allowed only with `counts`. Each balancer probes each instance once per token. The
-	 * query does not wait for the probes, so poll with the same token until none is pending.
+	 * Makes the balancers send test requests to the instances; allowed only with the `counts` view. The value is a token
+	 * chosen by the caller, and each balancer probes each instance once per token. The query does not wait for the
+	 * probes, so poll with the same token until no probe is pending.
 	 */
 	readonly Probe?: string;
 }
 
-/**
- * A test request from the balancer to an instance. `responds` means that the response, such as a 404, does not show
- * whether the instance works.
- */
+/** The result of a test request from the balancer to an instance. */
 export interface InstanceProbe {
-	/** The probe of a critical instance stays pending. */
+	/**
+	 * - `pending`: there is no result yet. The probe of a critical instance stays pending.
+	 * - `works`, `fails`: the result shows that the instance works, or that it does not.
+	 * - `responds`: the instance responded, but the response (a 404, for example) does not show whether it works.
+	 */
 	readonly State: "pending" | "works" | "responds" | "fails";
 	readonly Status?: number;
 	/** A description, such as `GET / returns 500`. */
@@ -80,6 +84,11 @@ export interface InstanceTraffic {
 	/**
 	 * The instance's role in a deployment, as far as this balancer knows. Balancers of version 0.5.0 do not support
 	 * standby and omit it.
+	 *
+	 * - `none`: the instance is not part of a deployment.
+	 * - `serves`: it belongs to the version that should receive the requests.
+	 * - `waits`: it belongs to the other version, and is on standby.
+	 * - `held`: `disco deploy` is holding its requests back.
 	 */
 	readonly Role?: "none" | "serves" | "waits" | "held";
 }
@@ -95,7 +104,10 @@ export interface TrafficSeries {
 	readonly Open: readonly number[];
 }
 
-/** An event in the charts of a route. A balancer records a `deployment` whenever the route gets a new instance. */
+/**
+ * An event that is marked in a route's charts. A balancer records a `deployment` whenever the route gets a new
+ * instance, an `ejection` when it takes an outlier out of rotation, and a `readmission` when it puts the outlier back.
+ */
 export interface TrafficMark {
 	readonly TimeMs: number;
 	readonly Kind: "deployment" | "ejection" | "readmission";
@@ -104,10 +116,11 @@ export interface TrafficMark {
 	readonly Text: string;
 }
 
+/** A route's traffic over time, divided into steps of equal length. */
 export interface TrafficHistory {
 	/** The start of the first step, which is a multiple of `StepMs`. */
 	readonly StartMs: number;
-	/** The time of the last reading, at which the last step is cut off. */
+	/** The time at which the counters were last read. The last step ends here, so it may be shorter than the others. */
 	readonly EndMs: number;
 	readonly StepMs: number;
 	readonly Total: TrafficSeries;

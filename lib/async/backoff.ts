@@ -6,11 +6,11 @@ export interface BackoffLimits {
 	readonly maxMs: number;
 }
 
-/** Keeps the factor finite, because 0 times infinity is NaN. */
+/** Caps the exponent so that the factor stays finite. Otherwise a `firstMs` of 0 times infinity would give NaN. */
 const doublingsMax = 50;
 
 /**
- * Returns the delay after this many consecutive failures, for callers that keep their own count. A count below 1 is
+ * Returns the delay after `failures` consecutive failures, for callers that keep their own count. A count below 1 is
  * treated as 1.
  */
 export function backoffMs({ firstMs, maxMs }: BackoffLimits, failures: number): number {
@@ -19,8 +19,8 @@ export function backoffMs({ firstMs, maxMs }: BackoffLimits, failures: number): 
 }
 
 /**
- * Shortens a delay by a random fraction of at most `share` (0 to 1), so that many clients do not retry at the same
- * time.
+ * Shortens a delay by a random fraction between 0 and `fractionMax` (at most 1), so that many clients do not retry at
+ * the same time.
  */
 export function withJitter(delayMs: number, share: number, random: Pick<Random, "next">): number {
 	return delayMs * (1 - share * random.next());

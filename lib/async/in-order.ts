@@ -1,5 +1,6 @@
 /** Runs tasks one at a time, in the order in which they were submitted. */
 export class InOrder {
+	/** Resolves when the most recently submitted task has finished, whether or not it failed. */
 	#last: Promise<void> = Promise.resolve();
 
 	/** Returns the task's result. A task that fails rejects only its own promise, and the next one still runs. */

@@ -12,22 +12,23 @@ export function andThen<Value, Next>(
 	return value instanceof Promise ? value.then(next) : next(value);
 }
 
-/** How long a long-running job may run before it yields to the event loop. */
+/** The length of a time slice: how long a job may run before it yields to the event loop. */
 const sliceMs = 2;
 /**
- * The first slice runs synchronously in the caller's turn, so the fair queue charges it to the client. It is long
- * enough for most requests.
+ * The length of a job's first slice, which is long enough for most requests to finish. It runs synchronously in the
+ * caller, so the fair queue that schedules HTTP requests charges its time to the client that sent the request.
  */
 const firstSliceMs = 4;
 /**
- * Caps the total time of first slices in one turn while other jobs are waiting, because one change can wake many
- * readers.
+ * While other jobs are waiting, this caps the total time of all first slices in one turn of the event loop. One change
+ * can wake many blocking queries, whose first slices would otherwise add up to a long stall.
  */
 const firstSlicesMsMax = 20;
 
 interface Job {
 	/** Runs steps until `endMs`, and returns whether the job has finished. */
 	readonly proceed: (endMs: number) => boolean;
+	/** The time that the job has spent in slices since it was queued. */
 	usedMs: number;
 }
 
@@ -49,6 +50,8 @@ export function inSlices<Result>(steps: Steps<Result>, clock: Clock): MaybePromi
 	const first = steps.next();
 	if (first.done === true) return first.value;
 
+	// Run the first slice immediately, unless first slices have used up their budget for this turn. A queue exists only
+	// while jobs are waiting.
 	const queue = queueByClock.get(clock);
 	if (queue === undefined || queue.firstSlicesMs < firstSlicesMsMax) {
 		const startMs = clock.monotonicMs();
@@ -57,6 +60,7 @@ export function inSlices<Result>(steps: Steps<Result>, clock: Clock): MaybePromi
 		if (step.done === true) return step.value;
 	}
 
+	// The work is not finished, so queue the rest.
 	return new Promise((resolve, reject) => {
 		const proceed = (endMs: number) => {
 			try {
@@ -73,8 +77,8 @@ export function inSlices<Result>(steps: Steps<Result>, clock: Clock): MaybePromi
 }
 
 /**
- * Returns a pause function for async loops, which cannot be written as steps. The loop awaits it on every iteration,
- * and it yields to the event loop whenever a slice is used up.
+ * Returns a pause function for async loops, which cannot be written as a `Steps` generator. Await the function in every
+ * iteration: it returns immediately while the current slice lasts, and otherwise yields to the event loop.
  */
 export function slicePauses(clock: Clock): () => MaybePromise<void> {
 	let endMs = clock.monotonicMs() + sliceMs;
@@ -89,6 +93,7 @@ export function slicePauses(clock: Clock): () => MaybePromise<void> {
 	};
 }
 
+/** Runs at least one step, and continues until the work is done or the clock reaches `endMs`. */
 function runUntil<Result>(steps: Steps<Result>, endMs: number, clock: Clock): IteratorResult<undefined, Result> {
 	for (;;) {
 		const step = steps.next();
@@ -96,6 +101,7 @@ function runUntil<Result>(steps: Steps<Result>, endMs: number, clock: Clock): It
 	}
 }
 
+/** Queues a job, and starts running slices if no other job was waiting. */
 function schedule(job: Job, clock: Clock): void {
 	const queue = queueByClock.get(clock) ?? { jobs: new Set(), firstSlicesMs: 0 };
 	if (!queueByClock.has(clock)) {
@@ -125,6 +131,7 @@ function runSlice(queue: JobQueue, clock: Clock): void {
 	else queueByClock.delete(clock);
 }
 
+/** Returns the job that has used the least time so far. */
 function leastServed(jobs: ReadonlySet<Job>): Job | undefined {
 	let least: Job | undefined;
 	for (const job of jobs) {

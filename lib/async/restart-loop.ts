@@ -9,12 +9,16 @@ export interface RestartLoop<Failure> {
 	readonly backoff: Backoff;
 	/** A run that lasts this long resets the backoff. */
 	readonly stableMs: number;
-	/** Defines when a run counts as recovered, so that work that fails after every start does not look healthy. */
+	/**
+	 * Calls `onRecovered` once a run has lasted `afterMs`. The delay keeps work that fails soon after every start from
+	 * looking healthy.
+	 */
 	readonly recovery?: { readonly afterMs: number; readonly onRecovered: () => void };
 }
 
 /**
- * Restarts work with backoff whenever it fails. Resolves after the signal has been aborted and the last run has ended.
+ * Restarts work with backoff whenever it fails. Resolves when a run ends without a failure, or when the signal has been
+ * aborted and the last run has ended.
  */
 export async function keepRunning<Failure>(
 	{ run, onFailure, backoff, stableMs, recovery }: RestartLoop<Failure>,

@@ -17,7 +17,8 @@ export function withoutPause<Result>(steps: Steps<Result>): Result {
  * receive the same result or error.
  */
 export function sharedSteps<Result>(steps: Steps<Result>): () => Steps<Result> {
-	// The outcome replaces the steps, because a generator keeps its variables in memory even after it has finished.
+	// Holds the generator until it finishes, and then a function that replays its result or error. Replacing the
+	// generator frees its variables, which it would otherwise keep in memory even after it has finished.
 	let state: Steps<Result> | (() => Result) = steps;
 	return function* () {
 		for (;;) {
@@ -49,7 +50,7 @@ export function pauseCounter(): () => boolean {
 	return () => ++count % itemsPerStep === 0;
 }
 
-/** Calls `visit` for each item. */
+/** Calls `visit` for each item, and can pause after every `itemsPerStep` items. */
 export function* forEachInSteps<Item>(items: readonly Item[], visit: (item: Item) => void): Steps<void> {
 	for (let at = 0; at < items.length; at++) {
 		if (at > 0 && at % itemsPerStep === 0) yield;
@@ -57,7 +58,9 @@ export function* forEachInSteps<Item>(items: readonly Item[], visit: (item: Item
 	}
 }
 
-/** Works like `filter`, but can pause after each item, because a client's filter can be slow. */
+/**
+ * Works like `Array.filter`, but can pause after each item, because a filter expression from an API client can be slow.
+ */
 export function* filterInSteps<Item>(items: readonly Item[], test: (item: Item) => boolean): Steps<Item[]> {
 	const kept: Item[] = [];
 	for (let at = 0; at < items.length; at++) {
@@ -67,7 +70,7 @@ export function* filterInSteps<Item>(items: readonly Item[], test: (item: Item) 
 	return kept;
 }
 
-/** Works like `filterInSteps` for each group. */
+/** Applies `filterInSteps` to each group, and returns the filtered groups. */
 export function* filterGroupsInSteps<Item>(
 	groups: readonly (readonly Item[])[],
 	test: (item: Item) => boolean,
@@ -80,7 +83,7 @@ export function* filterGroupsInSteps<Item>(
 	return kept;
 }
 
-/** Works like `some`, and pauses like `filterInSteps`. */
+/** Works like `Array.some`, but can pause after each item. */
 export function* someInSteps<Item>(items: Iterable<Item>, test: (item: Item) => boolean): Steps<boolean> {
 	for (const item of items) {
 		if (test(item)) return true;
@@ -99,7 +102,7 @@ export function* collectInSteps<Item>(items: Iterable<Item>): Steps<Item[]> {
 	return all;
 }
 
-/** Works like `flatMap`. */
+/** Works like `Array.flatMap`, but can pause after every `itemsPerStep` items. */
 export function* flatMapInSteps<Item, Mapped>(
 	items: readonly Item[],
 	transform: (item: Item) => readonly Mapped[],
@@ -113,7 +116,8 @@ export function* flatMapInSteps<Item, Mapped>(
 }
 
 /**
- * Returns the items in the same order as `sort(compare)`, using a merge sort that can pause. Strings need no `compare`.
+ * Returns the items in the same order as `sort(compare)`, using a merge sort that can pause. `compare` can be omitted
+ * if the items are strings.
  */
 export function* sortedInSteps<Item>(items: readonly Item[], compare?: (a: Item, b: Item) => number): Steps<Item[]> {
 	if (items.length <= itemsPerStep) return [...items].sort(compare);

@@ -1,14 +1,22 @@
 import { createContext, Script } from "node:vm";
 import { DiscoError } from "../errors.ts";
 
-/** The agent may block for 250 ms at most. This limit leaves part of that time for the surrounding work. */
+/**
+ * The agent must never block its event loop for more than 250 ms. This limit leaves part of that time for the work
+ * before and after the call.
+ */
 export const workMsMax = 200;
 
+/**
+ * A `node:vm` script that calls `context.work`. Running work through it is what allows Node to interrupt synchronous
+ * code. It is created on first use.
+ */
 let runner: { readonly script: Script; readonly context: { work?: (() => unknown) | undefined } } | undefined;
 
 /**
- * Runs work that cannot pause, and aborts it with `WORK_TOO_LONG` after `workMsMax`. The work may modify only objects
- * that are discarded after that error. Each call starts a thread, so use it only for work that may be slow.
+ * Runs synchronous work, and aborts it with a `WORK_TOO_LONG` error after `workMsMax`. The work can be interrupted at
+ * any point, so it may modify only objects that are discarded after that error. Each call starts a watchdog thread, so
+ * use this only for work that may be slow.
  */
 export function withTimeLimit<Result>(work: () => Result): Result {
 	runner ??= { script: new Script("work()"), context: createContext({}) };
@@ -18,7 +26,8 @@ export function withTimeLimit<Result>(work: () => Result): Result {
 	try {
 		return script.runInContext(context, { timeout: workMsMax }) as Result;
 	} catch (error) {
-		// The error belongs to the other context, so `instanceof` does not recognise it.
+		// The timeout error is created in the script's context, so `instanceof` would not recognize it. Check its code
+		// instead.
 		if ((error as { readonly code?: unknown } | undefined)?.code !== "ERR_SCRIPT_EXECUTION_TIMEOUT") throw error;
 		throw new DiscoError("WORK_TOO_LONG", `the operation took longer than ${workMsMax} ms`);
 	} finally {

@@ -2,11 +2,12 @@
 const stepMsMax = 500;
 
 /**
- * Returns a signal that is aborted when `signal` is, or after `timeoutMs`. Call `end` when the attempt is over.
+ * Returns a signal that is aborted when `signal` is, or after `timeoutMs`. Call `end` when the operation is over, to
+ * release the timer.
  *
  * Only time during which this process could run is counted. If it was suspended for a while (the machine was swapping,
- * or the container was paused), the response may have arrived long ago, and the peer is not at fault. The time is
- * therefore measured in steps, and a step that takes too long still counts as only one.
+ * or the container was paused), the response may have arrived long ago, and the peer is not to blame. The timeout is
+ * therefore a chain of short timers, and a timer that fires late counts only with its nominal length.
  *
  * `AbortSignal.any([signal, AbortSignal.timeout(...)])` cannot be used: Node 20 garbage-collects such signals even if
  * they have listeners, so the timeout never fires. With a thousand hanging checks, probes would stop timing out within

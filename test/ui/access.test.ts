@@ -79,7 +79,7 @@ describe("events, queries and access in Chromium", () => {
 		await page.getByRole("button", { name: "Log in with another token" }).click();
 		await logIn(page, "root");
 		await page.getByRole("link", { name: "Overview" }).click();
-		await page.getByRole("heading", { name: "Everything is all right" }).waitFor();
+		await page.getByRole("heading", { name: "Everything is healthy" }).waitFor();
 		await ui.leave("403");
 	});
 

@@ -355,8 +355,8 @@ it("does not count the missing spare server as a warning of its own", () => {
 	expect(text).toMatch(/^WARNING {2}A server is lost\.\n.*The cluster stops if another server fails/s);
 });
 
-it("says that everything is all right only if everything is known", () => {
-	expect(textOf({})).toMatch(/^OK {2}Everything is all right/);
+it("says that everything is healthy only if everything is known", () => {
+	expect(textOf({})).toMatch(/^OK {2}Everything is healthy/);
 	expect(textOf({})).not.toContain("Codes:");
 	expect(textOf({ unchecked: ["routes"] })).toMatch(/^OK {2}No problem was found, but.*Unknown: routes/s);
 	const unanswered = [{ code: "services-unknown", subject: "the services", error: "time-out" }] as const;

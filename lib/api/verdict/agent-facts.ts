@@ -2,10 +2,15 @@ import { hostPort } from "../../net/ip-address.ts";
 import { joinCodes } from "../problems.ts";
 import type { EtcdFact, Facts, MemberFact, ServerFact } from "./facts.ts";
 
-// Converts API responses into facts. Both the agent and the commands that query it use this module.
+// Converts API responses into `Facts`, the input of the rules that detect problems. Both the agent and the commands
+// that query it use this module.
 
+/** The gossip status of a live member. */
 const aliveStatus = 1;
-/** The name of a configured server that matches no gossip member, as in Consul. */
+/**
+ * The node name that the API reports, like Consul, for a server in the Raft configuration that matches no gossip
+ * member.
+ */
 const unknownNode = "(unknown)";
 
 /**
@@ -86,13 +91,16 @@ export function serverFacts(
 
 	return configured.map((server) => {
 		const serverHealth = healthById.get(server.ID);
+		const isAlive = statusById.get(server.ID) === aliveStatus;
+
 		return {
 			id: server.ID,
 			name: server.Node === unknownNode ? "" : server.Node,
 			address: server.Address,
 			isVoter: server.Voter,
-			isAlive: statusById.get(server.ID) === aliveStatus,
-			isReplaced: statusById.get(server.ID) !== aliveStatus && aliveAddresses.has(server.Address),
+			isAlive,
+			// If this server is dead but its address is in use, a different server has taken its place.
+			isReplaced: !isAlive && aliveAddresses.has(server.Address),
 			isHealthy: serverHealth?.Healthy,
 			behindCount: serverHealth === undefined ? 0 : Math.max(0, leaderIndex - serverHealth.LastIndex),
 		};
@@ -111,6 +119,7 @@ export function tlsServers(members: readonly MemberFact[]) {
 		.map(({ Name, Addr, Tags }) => ({ name: Name, host: Addr, port: Number(Tags["port"]) }));
 }
 
+/** Converts the elements of an array to strings. Returns an empty list for any other value. */
 export function toStrings(value: unknown): readonly string[] {
 	return Array.isArray(value) ? value.map(String) : [];
 }
@@ -119,7 +128,9 @@ function parseJoinFailure(stats: Readonly<Record<string, string>> = {}): Facts["
 	const { join_failure: reportedCode, join_failure_text: text = "", join_failure_advice: advice = "" } = stats;
 	if (reportedCode === undefined) return undefined;
 
-	const code = joinCodes.find((each) => each === reportedCode.toLowerCase().replaceAll("_", "-")) ?? "join-failed";
+	// The stats spell the code as `JOIN_FAILED`. A code that this version does not know becomes the generic one.
+	const normalizedCode = reportedCode.toLowerCase().replaceAll("_", "-");
+	const code = joinCodes.find((each) => each === normalizedCode) ?? "join-failed";
 	return { code, text, advice };
 }
 

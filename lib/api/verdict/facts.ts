@@ -29,6 +29,7 @@ export type DnsLookupResult = "found" | "unknown" | "silent";
 export interface NodeFact {
 	readonly node: string;
 	readonly address: string;
+	/** Whether the node is marked as external, which means that it is not expected to run an agent. */
 	readonly isExternal: boolean;
 	readonly services: readonly {
 		readonly id: string;
@@ -36,6 +37,7 @@ export interface NodeFact {
 		readonly address: string;
 		readonly port: number;
 	}[];
+	/** Whether the node has the `serfHealth` check, which shows that it runs an agent. */
 	readonly hasAgentCheck: boolean;
 }
 
@@ -58,22 +60,23 @@ export interface ServerFact {
 
 /** A server's report on the etcd cluster that stores its log. */
 export interface EtcdFact {
-	/** `host:port` of the member in use. */
+	/** `host:port` of the etcd member that the server is using. */
 	readonly endpoint: string;
 	readonly version: string;
 	readonly isReachable: boolean;
-	/** Whether etcd is unreachable because it rejects the server. */
+	/** Whether etcd rejects the server's requests. If so, `isReachable` is false too. */
 	readonly isRefused: boolean;
 	readonly databaseBytes: number;
 	readonly hasNoSpace: boolean;
 }
 
-/** Shows how many members of a pool have the same gossip keys. */
+/** Shows whether the members of a gossip pool have the same encryption keys. */
 export interface KeyringFact {
 	readonly pool: string;
 	readonly memberCount: number;
-	/** Number of members for each key. The keys themselves are secret and are not stored. */
+	/** For each key, the number of members that have installed it. The keys themselves are secret and are not stored. */
 	readonly installed: readonly number[];
+	/** For each primary key, the number of members that use it. */
 	readonly primary: readonly number[];
 }
 
@@ -83,7 +86,7 @@ export interface ClockFact {
 	readonly aheadMs: number;
 }
 
-/** A request that failed, with the code of its problem. */
+/** A request for facts that failed. `code` is the problem to report, and `subject` describes what was to be read. */
 export interface FailedRequest {
 	readonly code: ProblemCode;
 	readonly subject: string;
@@ -91,22 +94,22 @@ export interface FailedRequest {
 }
 
 /**
- * All the data that the rules check, read once up front. Facts that are slow to read in a large datacenter are
- * collected only by `disco doctor`.
+ * All the data in which the rules (see `rules/`) look for problems. It is read once, before any rule runs. Facts that
+ * are slow to read in a large datacenter are collected only by `disco doctor`.
  */
 export interface Facts {
 	readonly datacenter: string;
-	/** Whether the datacenter differs from the queried agent's own. */
+	/** Whether the facts describe a datacenter other than the queried agent's. */
 	readonly isRemote: boolean;
 	/** Time since the agent started or became the leader; infinite if unknown. */
 	readonly startedAgoMs: number;
-	/** The queried agent's own version, and the version of its API. */
+	/** disco's version on the queried agent, and the version of the Consul API that the agent implements. */
 	readonly revision: string;
 	readonly apiVersion: string;
 	readonly clocks: readonly ClockFact[];
 	/** `address:port` of the leader; empty if there is no leader. */
 	readonly leader: string;
-	/** Name and ID of the queried agent's node; empty if the facts about the agent are hidden. */
+	/** Name and ID of the queried agent's node; empty if the token may not read the agent. */
 	readonly node: string;
 	readonly nodeId: string;
 	readonly isServer: boolean;
@@ -116,9 +119,11 @@ export interface Facts {
 	/** Whether the machine had the advertise address when the agent started, but has since lost it. */
 	readonly isAddressGone?: boolean;
 	readonly httpAddresses: readonly string[];
+	/** Whether script checks can be registered through the HTTP API (`enable_script_checks`). */
 	readonly remoteScripts: boolean;
+	/** Whether the agent runs the commands that `disco exec` sends. */
 	readonly remoteExec: boolean;
-	/** Networks that may write (`allow_write_http_from`). */
+	/** The networks from which HTTP writes are allowed (`allow_write_http_from`); empty if there is no restriction. */
 	readonly writersAllowed: readonly string[];
 	/** The known IP addresses of the agent's machine. */
 	readonly machineAddresses: readonly string[];
@@ -127,7 +132,7 @@ export interface Facts {
 	readonly domain: string;
 	/** The result of looking up the agent's own node in the agent's DNS; undefined if DNS is off or was not queried. */
 	readonly dns: DnsLookupResult | undefined;
-	/** The result of the same lookup through `-resolver`. */
+	/** The result of the same lookup through the DNS server that the `-resolver` flag specifies. */
 	readonly resolver: { readonly address: string; readonly answer: DnsLookupResult } | undefined;
 	readonly members: readonly MemberFact[];
 	/** The servers in the Raft configuration; empty if no server could be queried. */
@@ -143,7 +148,10 @@ export interface Facts {
 	readonly isOnEtcd: boolean;
 	/** Undefined unless the queried agent is a server that uses etcd. */
 	readonly etcd: EtcdFact | undefined;
-	/** Names that two agents used recently, with their addresses. */
+	/**
+	 * Node names that two agents have used recently. Each element is a name followed by the addresses, separated by
+	 * spaces.
+	 */
 	readonly nameConflicts: readonly string[];
 	/** Why the queried agent's last attempt to join other agents failed; undefined if it succeeded. */
 	readonly joinFailure: { readonly code: ProblemCode; readonly text: string; readonly advice: string } | undefined;
@@ -154,6 +162,7 @@ export interface Facts {
 	readonly keyrings: readonly KeyringFact[];
 	/** The services that are registered with the queried agent. */
 	readonly services: readonly Pick<AgentService, "ID" | "Service" | "Address" | "Port" | "Meta">[];
+	/** The checks that are registered with the queried agent. */
 	readonly checks: readonly AgentCheck[];
 	/**
 	 * The checks in the datacenter that are not passing. If the catalog cannot be read, only the queried agent's checks
@@ -164,16 +173,20 @@ export interface Facts {
 	readonly summaries: readonly BriefServiceSummary[] | undefined;
 	/** Why the last message to a receiver of `DISCO_NOTIFY` was not delivered. Only the agent itself knows this. */
 	readonly notifyFailures?: readonly string[];
-	/** The tools whose agents the token may read, and the balancers among them. */
+	/**
+	 * The tools (such as registrators and template runners) whose agents the token may read, and the balancers among
+	 * them.
+	 */
 	readonly tools: readonly Tool[];
 	readonly balancers: readonly Tool[];
-	/** Whether the leader has listed the tools without filtering out any tool or route. */
+	/** Whether `tools` and `routes` are complete: the leader provided them, and ACLs did not filter anything out. */
 	readonly knowsAllTools: boolean;
 	readonly routes: readonly MergedRoute[];
 	/** The deployment progress of each project whose lock is not held by a running `disco deploy`. */
 	readonly deployments?: ReadonlyMap<string, DeploymentProgress>;
 	/** Whether ACLs have filtered out any agents, nodes or services. */
 	readonly isFiltered: boolean;
+	/** The requests for facts that failed. */
 	readonly unanswered: readonly FailedRequest[];
 	/** The things that cannot be checked from this machine or with this token. They are not failures. */
 	readonly unchecked: readonly string[];

@@ -1,8 +1,9 @@
 import { noAgentCodes, type Problem, type ProblemCode, unknownCodes, type Verdict } from "../problems.ts";
 
 /**
- * A kind of problem, with its singular phrase and, if that differs, its plural phrase. A severity in place of the codes
- * matches every code that no other kind lists.
+ * A kind of problem, and the phrases that describe it in a headline. The plural phrase follows a count ("2 disks are
+ * full"); a kind without one always uses the singular phrase. A severity in place of the codes makes the kind a
+ * fallback for all unlisted codes with that severity.
  */
 type ProblemKind = readonly [codes: readonly ProblemCode[] | Problem["Severity"], singular: string, plural?: string];
 
@@ -38,20 +39,20 @@ function findKind(code: ProblemCode, severity: Problem["Severity"]): ProblemKind
 }
 
 /**
- * Builds a sentence that describes the two worst kinds of problems. `leftOut` counts the problems that were omitted
- * from `problems`.
+ * Builds a sentence that describes the two worst kinds of problems. `leftOut` counts, by code, the additional problems
+ * that are not listed in `problems`.
  */
 export function buildHeadline(
 	problems: readonly Problem[],
 	{ leftOut, isAllChecked }: { readonly leftOut: Verdict["Counts"]; readonly isAllChecked: boolean },
 ): string {
 	if (problems.length === 0)
-		return isAllChecked ? "Everything is all right" : "No problem was found, but not everything could be checked";
+		return isAllChecked ? "Everything is healthy" : "No problem was found, but not everything could be checked";
 
-	// Checks and services are read one after the other, so a detail may be listed without the problem that covers it.
-	const mainProblems = problems.some(({ IsDetail }) => !IsDetail)
-		? problems.filter(({ IsDetail }) => !IsDetail)
-		: problems;
+	// Details are ignored, because other problems cover them. However, checks and services are read at slightly different
+	// times, so the covering problem may be missing. If there are only details, they are counted instead.
+	const hasMainProblem = problems.some(({ IsDetail }) => !IsDetail);
+	const mainProblems = hasMainProblem ? problems.filter(({ IsDetail }) => !IsDetail) : problems;
 
 	const counts = new Map<ProblemKind | undefined, number>();
 	const count = (kind: ProblemKind | undefined, by: number) => counts.set(kind, (counts.get(kind) ?? 0) + by);

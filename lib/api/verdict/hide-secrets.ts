@@ -1,6 +1,9 @@
 import { hideUrlSecrets } from "../../net/url-secrets.ts";
 
 const hidden = "<hidden>";
+/**
+ * A regular expression fragment that matches words which indicate a secret, such as `password`, `token` and `api_key`.
+ */
 const secretWords = String.raw`\w{0,40}pass(?:word|wd|phrase)|pass|pwd|\w{0,40}secret(?:[_-]?(?:access[_-]?)?(?:id|key))?|\w{0,40}token|credentials?|authorization|cookie|(?:api|access|private|encrypt(?:ion)?)[_-]?key|encrypt`;
 
 /**
@@ -9,18 +12,21 @@ const secretWords = String.raw`\w{0,40}pass(?:word|wd|phrase)|pass|pwd|\w{0,40}s
 const secretName = new RegExp(`(?:^|[_.\\- ])(?:${secretWords}|auth)s?$`, "i");
 
 /**
- * Matches secrets in a line of text: `Authorization: Basic ...`, `password=...`, `--password ...`. The authorization
- * scheme (`Basic`, `Bearer`) stays visible.
+ * Matches secrets in a line of text: `Authorization: Basic ...`, `password=...`, `--password ...`. The first group is
+ * the text that stays visible, which includes the authorization scheme (`Basic`, `Bearer`). The second is the secret.
  */
 const secretInText = new RegExp(
 	String.raw`((?:^|[^a-z\d])(?:(?:${secretWords})"?\s*[=:]\s*(?:(?:basic|bearer)\s+)?|--(?:[a-z]+-)*(?:${secretWords})\s+))("[^"]*"|[^\s"',;&)\]}]+)`,
 	"gi",
 );
 
-/** Matches an address without a scheme, such as `user:PASSWORD@host:80`. */
+/** Matches the credentials in an address that has no URL scheme, such as `user:PASSWORD@host:80`. */
 const addressWithoutScheme = /(?<![\w.-])([\w.-]{1,255}):[^\s:@/"]{1,1000}@(?=[\w.[-]{1,255}:\d)/g;
 
-/** Hides the passwords and tokens in addresses and leaves all other text intact, as error messages require. */
+/**
+ * Hides only the passwords and tokens inside URLs and addresses. Use it for error messages, in which `hideSecrets`
+ * could also hide ordinary words.
+ */
 export function hidePasswords(text: string): string {
 	return hideUrlSecrets(text).replace(addressWithoutScheme, "$1:***@");
 }
@@ -33,8 +39,12 @@ export function hideSecrets(text: string): string {
 /** Hides the secrets in a parsed JSON value: the values of fields with secret names, and secrets within any string. */
 export function hideSecretFields(value: unknown, name = ""): unknown {
 	if (typeof value === "string") return value !== "" && isSecretName(name) ? hidden : hideSecrets(value);
-	if (Array.isArray(value))
-		return value.map((each, at) => hideSecretFields(hideSecretArgument(each, value[at - 1]), name));
+
+	if (Array.isArray(value)) {
+		// An array may be a command line, in which the previous element shows whether an argument is a secret.
+		return value.map((each, index) => hideSecretFields(hideSecretArgument(each, value[index - 1]), name));
+	}
+
 	if (typeof value !== "object" || value === null) return value;
 	return Object.fromEntries(Object.entries(value).map(([field, each]) => [field, hideSecretFields(each, field)]));
 }

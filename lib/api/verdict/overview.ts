@@ -6,7 +6,10 @@ import { requiredServerCount } from "./rules/server-rules.ts";
 
 const memberStatus = { alive: 1, left: 3, failed: 4 } as const;
 
-/** Builds the figures that accompany the problems. `services` counts the healthy services. */
+/**
+ * Builds the figures that `disco status` shows next to the problems. `services` is the count of healthy and of all
+ * services.
+ */
 export function buildOverview(
 	facts: Facts,
 	services: VerdictOverview["Healthy"]["Services"],
@@ -21,6 +24,10 @@ export function buildOverview(
 	const canWrite = (name: string) =>
 		members.every(({ Name, Tags }) => Name !== name || Tags[conditionTags.fault] === undefined);
 	const working = servers.filter(({ name, isAlive, isHealthy }) => isAlive && isHealthy !== false && canWrite(name));
+
+	// Lost servers still count towards the totals. An empty list of servers means that it could not be read.
+	const serverCount = servers.length === 0 ? 0 : servers.length + lostNames.length;
+	const nodeCount = new Set([...agents.Alive, ...agents.Failed, ...lostNames]).size;
 
 	return {
 		Node: facts.node,
@@ -56,8 +63,8 @@ export function buildOverview(
 			ValidUntil: new Date(notAfterMs).toISOString(),
 		})),
 		Healthy: {
-			Servers: { Ready: working.length, Total: servers.length === 0 ? 0 : servers.length + lostNames.length },
-			Nodes: { Ready: agents.Alive.length, Total: new Set([...agents.Alive, ...agents.Failed, ...lostNames]).size },
+			Servers: { Ready: working.length, Total: serverCount },
+			Nodes: { Ready: agents.Alive.length, Total: nodeCount },
 			Services: services,
 			Routes: { Ready: routes.filter(({ State }) => State === "ok").length, Total: routes.length },
 		},
@@ -68,5 +75,7 @@ export function buildOverview(
 function failureTolerance(facts: Facts): number {
 	const voters = facts.servers.filter(({ isVoter }) => isVoter);
 	if (facts.leader === "") return 0;
-	return Math.max(0, voters.filter(({ isAlive }) => isAlive).length - requiredServerCount(voters.length, facts));
+
+	const aliveCount = voters.filter(({ isAlive }) => isAlive).length;
+	return Math.max(0, aliveCount - requiredServerCount(voters.length, facts));
 }

@@ -1,9 +1,16 @@
 import type { BriefServiceSummary, LostServer } from "../index.ts";
 import { hideSecrets } from "./hide-secrets.ts";
 
-/** The states of services, from worst to best. */
+/**
+ * The states of services as they are displayed, from worst to best.
+ *
+ * - `DOWN`: checks are failing, and no instance receives traffic.
+ * - `degraded`: some instances are failing or lost, but others receive traffic.
+ * - `maint`: nothing is failing, but some instances are in maintenance.
+ */
 const states = ["DOWN", "degraded", "maint", "healthy"] as const;
 
+/** A row in the table of services. A "lost" server is one that failed and was then removed by autopilot. */
 export interface ServiceRow {
 	readonly name: string;
 	readonly state: (typeof states)[number];
@@ -14,6 +21,7 @@ export interface ServiceRow {
 	readonly tags: readonly string[];
 	/** When the service last changed; NaN if that is unknown. */
 	readonly changedMs: number;
+	/** Why the service is not healthy; empty if there is no reason to show. */
 	readonly cause: string;
 	/** Whether the service's only problem is that some of its instances were on a lost server. */
 	readonly isOnlyReduced: boolean;
@@ -37,7 +45,7 @@ export function hasCounts(summaries: readonly BriefServiceSummary[]): boolean {
 	return summaries[0] === undefined || Object.hasOwn(summaries[0], "Status");
 }
 
-/** Returns false for the service under which the servers register themselves. */
+/** Returns true for every service except `consul`, under which the servers register themselves. */
 export function isUserService({ Name }: { readonly Name: string }): boolean {
 	return Name !== "consul";
 }
@@ -66,6 +74,7 @@ export function formatServingCount({
 	return instanceCount === 0 ? "0" : `${servingCount}/${instanceCount}`;
 }
 
+/** Derives a service's state from the health of its instances. */
 export function classifyService(summary: ServiceCounts): ServiceRow["state"] {
 	const { InstanceCount, InstancesCritical, InstancesWarning, InstancesMaintenance } = summary;
 	if (InstancesCritical + InstancesWarning === 0) return InstancesMaintenance > 0 ? "maint" : "healthy";
@@ -118,7 +127,10 @@ function buildRowAfterLoss(name: string, row: ServiceRow | undefined, servers: r
 	};
 }
 
-/** Removes secrets and the leading request description from a check's output, so that it begins with the cause. */
+/**
+ * Reduces a check's output to the cause of the failure. It hides secrets, and removes prefixes that only describe the
+ * request, such as `HTTP GET URL: ` or `dial tcp ADDRESS: connect: `.
+ */
 export function extractCause(reason: string): string {
 	return hideSecrets(reason)
 		.replace(/^(?:HTTP \w+ \S+|\w+ "[^"]*"): /, "")

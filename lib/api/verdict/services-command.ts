@@ -1,7 +1,7 @@
 import { oneLine } from "./one-line.ts";
 import { shellWord } from "./shell-word.ts";
 
-/** The words that `disco services` does not treat as the name of a service, unless they follow `--`. */
+/** The subcommands of `disco services`. A service with one of these names must be preceded by `--`. */
 export const reservedWords: readonly string[] = ["deregister", "help", "list", "register"];
 
 /** Returns the command that lists a service's instances, even if its name looks like a flag or a subcommand. */

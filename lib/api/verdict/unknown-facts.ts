@@ -1,6 +1,6 @@
 import type { ProblemCode, Verdict } from "../problems.ts";
 
-/** With any of these problems, a balancer's routes are missing from the verdict. */
+/** If the verdict has any of these problems, it may be missing a balancer's routes. */
 const codesThatHideRoutes: readonly ProblemCode[] = [
 	"starting",
 	"routes-unknown",
@@ -13,13 +13,15 @@ export function hasLeader({ Counts, Overview }: Verdict): boolean {
 }
 
 /**
- * Returns whether a route's problem may be missing from the verdict merely because no balancer is reporting it. The
- * verdict must have been requested with routes.
+ * Returns whether the verdict's routes may be incomplete. If so, a route problem that is absent from the verdict has
+ * not necessarily ended; it may be that no balancer is reporting it. The verdict must have been requested with
+ * `?routes`.
  */
 export function mayHideRoutes({ Counts, Balancers, Routes = [] }: Verdict): boolean {
 	if (Balancers?.length === 0 || codesThatHideRoutes.some((code) => Counts[code] !== undefined)) return true;
 
-	// When a report is too long, the healthy routes are dropped before any failing route.
+	// A balancer shortens a long report by dropping healthy routes first. So failing routes can be missing only if no
+	// healthy route is left.
 	const isTruncated = Balancers?.some(({ RoutesLeftOut }) => RoutesLeftOut > 0) === true;
 	return isTruncated && Routes.every(({ State }) => State !== "ok");
 }

@@ -45,24 +45,25 @@ function aboutOwnNode(rule: Rule): Rule {
 }
 
 /**
- * Runs all rules on the facts and returns the verdict. Commands, the web UI and the metric only display this result.
+ * Runs all rules on the facts, and returns the verdict: the datacenter's overall status and its problems. Commands, the
+ * web UI and the metric do not evaluate anything themselves; they only display this result.
  */
 export function buildVerdict(facts: Facts, nowMs: number): Verdict {
 	const health = healthProblems(facts);
 	const defaults = { ...about("cluster", facts.datacenter), Since: new Date(nowMs).toISOString() };
 
+	// A service is not reported as unhealthy if it is already serving requests, and Docker just has not noticed yet.
 	const earlyServices = findEarlyServices(facts);
-	const isEarly = ({ Code, Subject }: Finding) =>
+	const isFalseAlarm = ({ Code, Subject }: Finding) =>
 		Subject?.Kind === "service" && earlyServices.has(Subject.Name) && healthCodes.includes(Code);
-	const found = [...rules.flatMap((rule) => rule(facts, nowMs)), ...health.found].filter((each) => !isEarly(each));
+	const findings = [...rules.flatMap((rule) => rule(facts, nowMs)), ...health.found];
+	const problems = findings
+		.filter((finding) => !isFalseAlarm(finding))
+		.map(({ Subject = defaults.Subject, Since = defaults.Since, ...rest }) => ({ ...rest, Subject, Since }));
 
-	return {
-		...summarize(
-			found.map(({ Subject = defaults.Subject, Since = defaults.Since, ...rest }) => ({ ...rest, Subject, Since })),
-			{ leftOut: health.leftOut, unchecked: facts.unchecked },
-		),
-		...(facts.node === "" ? {} : { Overview: buildOverview(facts, health.share, nowMs) }),
-	};
+	const verdict = summarize(problems, { leftOut: health.leftOut, unchecked: facts.unchecked });
+	const canReadAgent = facts.node !== "";
+	return canReadAgent ? { ...verdict, Overview: buildOverview(facts, health.share, nowMs) } : verdict;
 }
 
 const adviceWithoutFacts: Readonly<Record<NoFacts["code"], string>> = {
@@ -70,7 +71,7 @@ const adviceWithoutFacts: Readonly<Record<NoFacts["code"], string>> = {
 		"start the agent (disco agent), or specify its address with -http-addr. If it exited unexpectedly, the last lines of its log say why. Keep its data directory",
 	"agent-silent": "the agent is hung, or a firewall is dropping packets; check the agent's log and the machine's load",
 	"not-an-agent": "another program is using the port; specify the agent's address with -http-addr",
-	"port-taken": "stop the other program (ss -lntup shows it), or choose another port in the agent's configuration",
+	"port-taken": "stop the other program (find it with ss -lntup), or choose another port in the agent's configuration",
 	"token-refused":
 		"use -token to pass a token that can read agents, nodes and services; in a secure cluster, run disco login -server (with disco-edge: disco login -docker)",
 };
@@ -82,6 +83,10 @@ export function verdictWithoutFacts({ code, text }: NoFacts, nowMs: number): Ver
 	return summarize([problem], { leftOut: {}, unchecked: [] });
 }
 
+/**
+ * Builds a verdict from a list of problems. `leftOut` counts, by code, the additional problems that are not in the
+ * list.
+ */
 function summarize(
 	all: readonly Problem[],
 	{ leftOut, unchecked }: { readonly leftOut: Verdict["Counts"]; readonly unchecked: readonly string[] },
@@ -109,8 +114,8 @@ function countByCode(problems: readonly Problem[], leftOut: Verdict["Counts"]): 
 }
 
 /**
- * Returns the first `limit` problems of each code. Details are counted separately, so that they never displace another
- * problem.
+ * Returns the first `limit` problems of each code. Problems marked `IsDetail` have a separate limit, so that they never
+ * displace a main problem.
  */
 export function firstOfEachCode(problems: readonly Problem[], limit: number): readonly Problem[] {
 	const counts = new Map<`${ProblemCode} ${boolean}`, number>();

@@ -2,6 +2,7 @@ import { X509Certificate } from "node:crypto";
 import { connect as connectTcp } from "node:net";
 import { connect as connectTls } from "node:tls";
 
+/** The validity period of a certificate that the agent uses. */
 export interface CertificateFact {
 	/** The file, or the port that presents the certificate. */
 	readonly source: string;
@@ -19,8 +20,8 @@ export function parseCertificateFact(source: string, pem: string | Buffer): Cert
 const handshakeMsMax = 2_000;
 
 /**
- * On the server port, a client without a certificate sends this byte before the TLS handshake. With the usual TLS byte,
- * the server would log a rejected connection.
+ * On the RPC port, the first byte of a connection selects its protocol. This value announces TLS without a client
+ * certificate. With the usual value for TLS, the server would expect a certificate and log a rejected connection.
  */
 const anonymousTlsMarker = 7;
 

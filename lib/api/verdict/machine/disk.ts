@@ -1,6 +1,6 @@
 import { access, constants, stat, statfs } from "node:fs/promises";
 
-/** The state of the data directory, as this process sees it. It is unknown if the agent runs on another machine. */
+/** The free space and permissions of the agent's data directory. They can be read only on the agent's own machine. */
 export interface DiskFact {
 	readonly dir: string;
 	readonly freeBytes: number;
@@ -11,6 +11,7 @@ export interface DiskFact {
 	readonly mode: number;
 }
 
+/** Inspects a directory and its file system. Returns undefined if the directory does not exist or cannot be read. */
 export async function inspectDisk(dir: string): Promise<DiskFact | undefined> {
 	try {
 		const { bavail, bsize, files, ffree } = await statfs(dir);

@@ -16,6 +16,7 @@ export interface ProcessFact {
  */
 export async function inspectProcess(dataDir: string): Promise<ProcessFact | undefined> {
 	try {
+		// The lock file records the host and PID of the agent that holds it.
 		const holder = parseFirstJson(await readFile(join(dataDir, "lock"), "utf8"));
 		if (!isObject(holder) || holder.get("host") !== hostname()) return undefined;
 

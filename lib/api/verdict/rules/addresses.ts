@@ -15,7 +15,10 @@ export function isWildcard(address: string): boolean {
 	return ["0.0.0.0", "::"].includes(parseHost(address));
 }
 
-/** Private, shared and link-local networks (RFC 1918, 6598, 3927, 4193, 4291). */
+/**
+ * The networks that cannot be reached from the internet: private, shared, link-local, loopback and benchmarking ranges
+ * (RFC 1918, 6598, 3927, 4193, 4291, 2544).
+ */
 const privateNetworks = new BlockList();
 for (const [network, prefix] of [
 	["10.0.0.0", 8],
@@ -41,6 +44,10 @@ export function isPublic(address: string): boolean {
 	return version !== 0 && !isWildcard(host) && !privateNetworks.check(host, version === 6 ? "ipv6" : "ipv4");
 }
 
+/**
+ * Returns the host in an address such as `tcp://HOST:PORT` or `tcp://[HOST]:PORT`. Any other text is returned
+ * unchanged.
+ */
 function parseHost(address: string): string {
 	return /^[a-z]+:\/\/\[?(.*?)\]?:\d+$/.exec(address)?.[1] ?? address;
 }

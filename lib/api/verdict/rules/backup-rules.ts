@@ -9,6 +9,7 @@ import { describeDuration } from "../duration.ts";
 import type { Facts } from "../facts.ts";
 import { about, type Finding, failure, warning } from "../finding.ts";
 
+/** The facts that come from the gossip pool, which are all that these rules need. */
 type PoolFacts = Pick<Facts, "node" | "members" | "leader">;
 
 /**
@@ -16,21 +17,25 @@ type PoolFacts = Pick<Facts, "node" | "members" | "leader">;
  */
 const graceMs = 60_000;
 
+/** The gossip status of a live member. */
+const aliveStatus = 1;
+
 function aliveMembers({ members }: PoolFacts) {
-	return members.filter(({ Status }) => Status === 1);
+	return members.filter(({ Status }) => Status === aliveStatus);
 }
 
 /**
- * Returns the incarnation that the queried agent uses. If the token cannot see that agent, another member's incarnation
- * is used instead.
+ * Returns the cluster incarnation that the queried agent uses. (Restoring a cluster with `-restore-identity` creates a
+ * new incarnation of it.) If the token cannot see that agent, the first member's incarnation is returned instead.
  */
 export function ownIncarnation({ members, node }: Omit<PoolFacts, "leader">): number {
-	return readIncarnation((members.find(({ Name }) => Name === node) ?? members[0])?.Tags ?? {});
+	const member = members.find(({ Name }) => Name === node) ?? members[0];
+	return readIncarnation(member?.Tags ?? {});
 }
 
 /**
- * Returns the live servers that make backups, newest backup first. Other servers are ignored, because their files may
- * be lost.
+ * Returns the live servers of the agent's incarnation that make backups, newest backup first. Failed servers are
+ * ignored, because their backup files may have been lost with them.
  */
 function listBackupServers(facts: PoolFacts, nowMs: number) {
 	const own = ownIncarnation(facts);
@@ -40,12 +45,15 @@ function listBackupServers(facts: PoolFacts, nowMs: number) {
 			const state = backupStateOf(tags);
 			if (state === undefined) return [];
 
-			const leads = [`${host}:${tags["port"]}`, `[${host}]:${tags["port"]}`].includes(facts.leader);
-			return [{ ...state, name, leads, newestMs: isFromFuture(state.newestMs, nowMs) ? 0 : state.newestMs }];
+			const isLeader = [`${host}:${tags["port"]}`, `[${host}]:${tags["port"]}`].includes(facts.leader);
+			// A timestamp in the future cannot be trusted, so it is treated as 0, which means that there is no backup.
+			const newestMs = isFromFuture(state.newestMs, nowMs) ? 0 : state.newestMs;
+			return [{ ...state, name, isLeader, newestMs }];
 		})
 		.toSorted((a, b) => b.newestMs - a.newestMs);
 }
 
+/** Returns whether any server makes backups, and the newest backup, for the verdict's overview. */
 export function backupOverview(facts: PoolFacts, nowMs: number): Pick<VerdictOverview, "MakesBackups" | "Backup"> {
 	const [newest] = listBackupServers(facts, nowMs);
 	if (newest === undefined || newest.newestMs === 0) return { MakesBackups: newest !== undefined, Backup: null };
@@ -57,6 +65,7 @@ export function backupOverview(facts: PoolFacts, nowMs: number): Pick<VerdictOve
 	};
 }
 
+/** Reports failed backups, and warns if the newest backup is too old. */
 function backupProblems(facts: PoolFacts, nowMs: number): readonly Finding[] {
 	const servers = listBackupServers(facts, nowMs);
 	const [newest] = servers;
@@ -75,23 +84,26 @@ function backupProblems(facts: PoolFacts, nowMs: number): readonly Finding[] {
 			),
 		);
 
-	const leader = servers.find(({ leads }) => leads);
+	const leader = servers.find(({ isLeader }) => isLeader);
+	const hasBackup = newest.newestMs !== 0;
 	const ageMs = nowMs - newest.newestMs;
-	// A leader without a backup saves one within seconds, or reports why it cannot.
-	const isOld =
-		newest.newestMs === 0
-			? leader === undefined && facts.leader !== ""
-			: ageMs > 2 * (leader ?? newest).intervalMs + graceMs;
-	if (!isOld) return found;
+	const ageMsMax = 2 * (leader ?? newest).intervalMs + graceMs;
 
-	const text = newest.newestMs === 0 ? "no server has a backup" : `the newest backup is ${describeDuration(ageMs)} old`;
+	// A leader with backups enabled saves its first one within seconds, or reports a failure. So having no backup at all
+	// deserves a warning only if the cluster's leader has backups disabled.
+	const leaderMakesNoBackups = leader === undefined && facts.leader !== "";
+	const isOverdue = hasBackup ? ageMs > ageMsMax : leaderMakesNoBackups;
+	if (!isOverdue) return found;
+
+	const text = hasBackup ? `the newest backup is ${describeDuration(ageMs)} old` : "no server has a backup";
 	const advice =
 		leader === undefined
 			? "only the leader saves backups; set backup { enabled = true } on every server"
-			: `look for agent.backup in the log on ${leader.name}; disco snapshot save FILE saves one now`;
+			: `look for agent.backup in the log on ${leader.name}; run disco snapshot save FILE to save one now`;
 	return [...found, warning("backup-old", text, advice)];
 }
 
+/** Reports live servers that belong to a different incarnation than the queried agent, and so have different data. */
 function twoIncarnations(facts: PoolFacts): readonly Finding[] {
 	const members = aliveMembers(facts).map(
 		({ Name: name, Tags: tags }): TaggedMember => ({ name, status: "alive", tags }),

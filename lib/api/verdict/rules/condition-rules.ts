@@ -2,40 +2,47 @@ import { conditionTags, freeBytesMin, stateWarningPercent } from "../../index.ts
 import type { Facts } from "../facts.ts";
 import { about, type Finding, failure, warning } from "../finding.ts";
 
+/** The gossip status of a live member. */
 const aliveStatus = 1;
 
 export const diskAdvice =
-	"remove other files (old logs, images) or enlarge the disk. Do not remove files of the data directory";
+	"remove other files (old logs, images) or enlarge the disk. Do not remove files from the data directory";
 const memoryAdvice =
 	"delete keys or services, or restart the servers one at a time with more memory (docs/operate/capacity.md)";
 
 /** Rules about the failures and memory usage that servers announce through gossip, where every agent can see them. */
 export const conditionRules: readonly ((facts: Facts) => readonly Finding[])[] = [
-	(facts) =>
-		aliveServers(facts).flatMap(({ Name, Tags }) => {
-			const found = describeServerFailure(Name, Tags[conditionTags.fault], facts);
-			return found === undefined ? [] : { ...found, ...about("node", Name) };
-		}),
-
-	(facts) => {
-		const servers = aliveServers(facts);
-		const percent = Math.max(0, ...servers.map(({ Tags }) => Number(Tags[conditionTags.state]) || 0));
-		if (percent < stateWarningPercent) return [];
-
-		const [smallest] = servers
-			.map(({ Name, Tags }) => ({ name: Name, bytes: Number(Tags[conditionTags.quota]) }))
-			.filter(({ bytes }) => bytes > 0)
-			.sort((a, b) => a.bytes - b.bytes);
-		const size = smallest === undefined ? "" : ` (${Math.round(smallest.bytes / 1024 ** 2)} MiB on ${smallest.name})`;
-		const quota = `its quota${size}`;
-
-		if (percent >= 100) {
-			const text = `the state has reached ${quota}, so the leader rejects writes that would grow it`;
-			return [failure("state-full", text, memoryAdvice)];
-		}
-		return [warning("state-large", `the state uses more than ${percent}% of ${quota}`, memoryAdvice)];
-	},
+	findServerFailures,
+	findQuotaProblems,
 ];
+
+function findServerFailures(facts: Facts): readonly Finding[] {
+	return aliveServers(facts).flatMap(({ Name, Tags }) => {
+		const found = describeServerFailure(Name, Tags[conditionTags.fault], facts);
+		return found === undefined ? [] : { ...found, ...about("node", Name) };
+	});
+}
+
+/** Reports that the state (the data that servers keep in memory) is approaching its quota, or has reached it. */
+function findQuotaProblems(facts: Facts): readonly Finding[] {
+	const servers = aliveServers(facts);
+	const percent = Math.max(0, ...servers.map(({ Tags }) => Number(Tags[conditionTags.state]) || 0));
+	if (percent < stateWarningPercent) return [];
+
+	// Every server holds the whole state, so the smallest quota is the one that matters.
+	const [smallest] = servers
+		.map(({ Name, Tags }) => ({ name: Name, bytes: Number(Tags[conditionTags.quota]) }))
+		.filter(({ bytes }) => bytes > 0)
+		.sort((a, b) => a.bytes - b.bytes);
+	const size = smallest === undefined ? "" : ` (${Math.round(smallest.bytes / 1024 ** 2)} MiB on ${smallest.name})`;
+	const quota = `its quota${size}`;
+
+	if (percent >= 100) {
+		const text = `the state has reached ${quota}, so the leader rejects writes that would grow it`;
+		return [failure("state-full", text, memoryAdvice)];
+	}
+	return [warning("state-large", `the state uses more than ${percent}% of ${quota}`, memoryAdvice)];
+}
 
 function aliveServers({ members }: Pick<Facts, "members">): Facts["members"] {
 	return members.filter(({ Tags, Status }) => Tags["role"] === "consul" && Status === aliveStatus);
@@ -48,6 +55,7 @@ export function announcesFullDisk(facts: Pick<Facts, "members">, name: string): 
 	);
 }
 
+/** Converts the failure that a server announces in its gossip tag (a `ServerFault`) into a finding. */
 function describeServerFailure(
 	name: string,
 	fault: string | undefined,
@@ -64,7 +72,8 @@ function describeServerFailure(
 			diskAdvice,
 		);
 
-	// Other rules report these failures in more detail for the queried server.
+	// If this is the queried server, more is known about it, so skip the failures that other rules report in detail: a
+	// stopped log (when there is no leader) and etcd failures.
 	const isReportedElsewhere = fault === "log-failed" ? isLogStopped && leader === "" : etcd !== undefined;
 	if (name === node && isReportedElsewhere) return undefined;
 
@@ -77,6 +86,7 @@ function describeServerFailure(
 			`server ${name} cannot write: etcd is not responding or is rejecting its requests`,
 			advice,
 		);
+
 	return failure(
 		"server-stopped",
 		`server ${name} cannot write: it has stopped its replicated log`,

@@ -3,8 +3,10 @@ import type { Facts } from "../facts.ts";
 import { about, type Finding, warning } from "../finding.ts";
 import { shellWord } from "../shell-word.ts";
 
+/** The maximum number of services that a message lists. */
 const namesMax = 5;
 
+/** Reports deployments that still have pending services, although `disco deploy` is no longer running. */
 export function unfinishedDeployments({ deployments }: Facts): readonly Finding[] {
 	return [...(deployments ?? [])].flatMap(([project, { Author, Since, Pending }]) => {
 		const pending = Object.keys(Pending);

@@ -3,8 +3,9 @@ import { groupBy } from "../../../collections/group-by.ts";
 import type { Facts } from "../facts.ts";
 
 /**
- * Returns the services whose checks fail only because Docker still reports their containers as `starting`, although the
- * balancers already use them. `disco deploy` allows this once it has seen their health commands pass.
+ * Returns the services that are in use earlier than Docker considers them healthy. Their checks fail only because
+ * Docker still reports their containers as `starting`, but the balancers already send them requests. `disco deploy`
+ * allows that once it has seen their health commands pass.
  */
 export function findEarlyServices({ unhealthy, routes }: Facts): ReadonlySet<string> {
 	const checks = [...groupBy(unhealthy, ({ ServiceName }) => ServiceName)];

@@ -1,28 +1,33 @@
 import type { EtcdFact, Facts } from "../facts.ts";
 import { type Finding, failure, warning } from "../finding.ts";
 
-/** Three quarters of etcd's default quota. */
+/** The database size at which a warning is reported: three quarters of etcd's default quota. */
 const databaseBytesMax = 1.5 * 1024 ** 3;
 
 /** Rules for servers that keep their log in etcd (`-engine`). */
-export const etcdRules: readonly ((facts: Facts) => readonly Finding[])[] = [
-	({ etcd, leader }) => {
-		if (etcd === undefined || (etcd.isReachable && !etcd.hasNoSpace)) return [];
-		if (!etcd.isReachable) return leader === "" ? [] : [etcdFailure(etcd, "writes will fail soon")];
-		return leader === "" ? [] : [etcdFailure(etcd, "nothing can be written")];
-	},
+export const etcdRules: readonly ((facts: Facts) => readonly Finding[])[] = [findEtcdFailure, findLargeDatabase];
 
-	({ etcd }) =>
-		etcd === undefined || etcd.hasNoSpace || etcd.databaseBytes < databaseBytesMax
-			? []
-			: [
-					warning(
-						"etcd-database-large",
-						`etcd's database has grown to ${Math.round(etcd.databaseBytes / 1024 ** 2)} MiB; etcd rejects all writes above its quota (2 GiB by default)`,
-						"start etcd with --auto-compaction-retention=1h, run etcdctl defrag for each member, or raise --quota-backend-bytes",
-					),
-				],
-];
+function findEtcdFailure({ etcd, leader }: Facts): readonly Finding[] {
+	if (etcd === undefined || (etcd.isReachable && !etcd.hasNoSpace)) return [];
+
+	// Without a leader, `describeNoLeaderOnEtcd` reports the same failure.
+	if (leader === "") return [];
+
+	return [etcdFailure(etcd, etcd.isReachable ? "nothing can be written" : "writes will fail soon")];
+}
+
+/** Warns before etcd runs out of space. Once it has, `findEtcdFailure` reports that instead. */
+function findLargeDatabase({ etcd }: Facts): readonly Finding[] {
+	if (etcd === undefined || etcd.hasNoSpace || etcd.databaseBytes < databaseBytesMax) return [];
+
+	return [
+		warning(
+			"etcd-database-large",
+			`etcd's database has grown to ${Math.round(etcd.databaseBytes / 1024 ** 2)} MiB; etcd rejects all writes above its quota (2 GiB by default)`,
+			"start etcd with --auto-compaction-retention=1h, run etcdctl defrag for each member, or raise --quota-backend-bytes",
+		),
+	];
+}
 
 /** Returns the problem to report when a cluster on etcd has no leader. */
 export function noLeaderOnEtcd({ etcd }: Pick<Facts, "etcd">): Finding {
@@ -36,6 +41,7 @@ export function noLeaderOnEtcd({ etcd }: Pick<Facts, "etcd">): Finding {
 	);
 }
 
+/** Describes why etcd is unusable. `consequence` completes the sentence after "so". */
 function etcdFailure(etcd: EtcdFact, consequence: string): Finding {
 	if (etcd.isRefused)
 		return failure(

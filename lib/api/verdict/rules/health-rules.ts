@@ -20,10 +20,11 @@ const codeByState = {
 interface HealthFindings {
 	readonly found: readonly Finding[];
 	/**
-	 * Counts the problems that exceed the limit. They are never built, which keeps the rule fast even with 100,000
-	 * failing services.
+	 * Counts, by code, the problems beyond `problemsPerCodeMax`. No findings are created for them, which keeps the rule
+	 * fast even with 100,000 failing services.
 	 */
 	readonly leftOut: Verdict["Counts"];
+	/** The number of healthy services and of all services; null if that is unknown. */
 	readonly share: VerdictOverview["Healthy"]["Services"];
 }
 
@@ -38,9 +39,16 @@ export function healthProblems({ summaries, lostServers }: Pick<Facts, "summarie
 	const leftOut: Partial<Record<ProblemCode, number>> = {};
 	const listed: ServiceCounts[] = [];
 	let unlistedCount = 0;
+
 	for (const summary of summaries.filter(isUserService)) {
 		const state = classifyService(summary);
-		if (servicesOnLostServers.has(summary.Name) || (++counts[state] <= problemsPerCodeMax && state !== "healthy")) {
+
+		// A service that had instances on a lost server is never healthy, so it is always listed.
+		const wasOnLostServer = servicesOnLostServers.has(summary.Name);
+		if (!wasOnLostServer) counts[state]++;
+
+		const isProblemWithinLimit = state !== "healthy" && counts[state] <= problemsPerCodeMax;
+		if (wasOnLostServer || isProblemWithinLimit) {
 			listed.push(summary);
 		} else {
 			unlistedCount++;
@@ -61,18 +69,18 @@ function serviceProblem(row: ServiceRow): readonly Finding[] {
 	if (state === "healthy") return [];
 
 	const phrase = { DOWN: "is down", degraded: "is degraded", maint: "has instances in maintenance" }[state];
+	const text = `service ${name} ${phrase}${cause === "" ? "" : `: ${cause}`}`;
+	const since = Number.isNaN(changedMs) ? {} : { Since: new Date(changedMs).toISOString() };
+	const createFinding = state === "DOWN" ? failure : warning;
+
 	return [
-		(state === "DOWN" ? failure : warning)(
-			codeByState[state],
-			`service ${name} ${phrase}${cause === "" ? "" : `: ${cause}`}`,
-			servicesCommand(name),
-			{
-				...about("service", name),
-				...(Number.isNaN(changedMs) ? {} : { Since: new Date(changedMs).toISOString() }),
-				Reason: cause,
-				Instances: { Ready: servingCount, Total: instanceCount },
-				...(isOnlyReduced && { IsDetail: true }),
-			},
-		),
+		createFinding(codeByState[state], text, servicesCommand(name), {
+			...about("service", name),
+			...since,
+			Reason: cause,
+			Instances: { Ready: servingCount, Total: instanceCount },
+			// If a lost server is the only cause, the `server-lost` problem already covers this service.
+			...(isOnlyReduced && { IsDetail: true }),
+		}),
 	];
 }

@@ -5,93 +5,111 @@ import type { CertificateFact } from "../machine/certificates.ts";
 import { shellWord } from "../shell-word.ts";
 import { announcesFullDisk, diskAdvice } from "./condition-rules.ts";
 
+/** A disk with fewer free inodes than this counts as nearly full. */
 const freeFilesMin = 1_000;
 /**
  * The lowest open-file limit that causes no warning. A few hundred clients with blocking queries would exhaust a lower
  * one.
  */
 const openFilesMin = 4_096;
+/** Using more than this fraction of the open-file limit is reported as a failure. */
 const openFilesShareMax = 0.8;
+/** A certificate that expires sooner than this causes a warning. */
 export const certificateLeftMsMin = 14 * 24 * 3_600_000;
 const renewalAdvice =
 	"create a new certificate (disco tls cert create), replace the old one with it, and run disco reload";
 
 /** Rules about the agent's machine, its DNS and certificates. */
 export const machineRules: readonly ((facts: Facts, nowMs: number) => readonly Finding[])[] = [
-	({ notifyFailures = [] }) => notifyFailures.map((text) => warning("notify-failed", text, "disco notify test")),
-
-	({ dns, node, domain, leader, deniesByDefault, revision }) => {
-		if (dns === "silent")
-			return [
-				failure(
-					"dns-silent",
-					"the agent's DNS is not responding",
-					"check whether a firewall blocks its UDP port, and check the ports.dns and addresses.dns settings",
-				),
-			];
-
-		if (dns === "unknown" && leader !== "" && deniesByDefault) {
-			// Consul agents have no dedicated DNS token.
-			const token = revision.startsWith("disco") ? "dns" : "default";
-			return [
-				warning(
-					"dns-denied",
-					"DNS lookups find nothing, because the agent has no token that can read nodes and services",
-					`create a token with disco acl token create -templated-policy builtin/dns, write its SecretID to a file, and run disco acl set-agent-token ${token} @FILE`,
-				),
-			];
-		}
-
-		// Without a leader, no-leader already reports the cause.
-		if (dns === "unknown" && leader !== "")
-			return [
-				failure(
-					"dns-node-unknown",
-					`the server at the agent's DNS address cannot resolve ${node}.node.${domain}`,
-					"check whether another program is listening there (ss -lunp), and check the agent's log to see why it cannot register its node",
-				),
-			];
-		return [];
-	},
-
-	({ resolver, domain }) =>
-		resolver === undefined || resolver.answer === "found"
-			? []
-			: [
-					warning(
-						"dns-not-forwarded",
-						`the resolver ${resolver.address} does not forward queries for ${domain} to the agent (${resolver.answer})`,
-						`forward ${domain} to the agent's DNS port: use a server line in dnsmasq, a stub-zone in unbound, or Domains in systemd-resolved`,
-					),
-				],
-
+	findNotifyFailures,
+	findDnsProblems,
+	findResolverProblems,
 	diskProblems,
-
-	({ process }) => {
-		if (process === undefined) return [];
-
-		const { openFiles, openFilesMax } = process;
-		const isNearlyFull = openFiles > openFilesMax * openFilesShareMax;
-		return openFilesMax < openFilesMin || isNearlyFull
-			? [
-					(isNearlyFull ? failure : warning)(
-						"descriptors-few",
-						`the agent may open only ${openFilesMax} files and connections, and has ${openFiles} open`,
-						"raise the limit to 65536 and restart the agent: ulimit -n, LimitNOFILE= (systemd) or --ulimit nofile= (docker)",
-					),
-				]
-			: [];
-	},
-
-	({ certificates }, nowMs) =>
-		certificates.flatMap((certificate) => certificateProblems(certificate, renewalAdvice, nowMs)),
+	findOpenFileProblems,
+	findAgentCertificateProblems,
 ];
+
+function findNotifyFailures({ notifyFailures = [] }: Facts): readonly Finding[] {
+	return notifyFailures.map((text) => warning("notify-failed", text, "disco notify test"));
+}
+
+/** Explains why the agent's DNS server could not resolve the agent's own node. */
+function findDnsProblems({ dns, node, domain, leader, deniesByDefault, revision }: Facts): readonly Finding[] {
+	if (dns === "silent")
+		return [
+			failure(
+				"dns-silent",
+				"the agent's DNS is not responding",
+				"check whether a firewall blocks its UDP port, and check the ports.dns and addresses.dns settings",
+			),
+		];
+
+	if (dns === "unknown" && leader !== "" && deniesByDefault) {
+		// Consul agents have no dedicated DNS token, so they need the default token instead.
+		const token = revision.startsWith("disco") ? "dns" : "default";
+		return [
+			warning(
+				"dns-denied",
+				"DNS lookups find nothing, because the agent has no token that can read nodes and services",
+				`create a token with disco acl token create -templated-policy builtin/dns, write its SecretID to a file, and run disco acl set-agent-token ${token} @FILE`,
+			),
+		];
+	}
+
+	// Without a leader, lookups are expected to fail, and the `no-leader` problem already reports the cause.
+	if (dns === "unknown" && leader !== "")
+		return [
+			failure(
+				"dns-node-unknown",
+				`the server at the agent's DNS address cannot resolve ${node}.node.${domain}`,
+				"check whether another program is listening there (ss -lunp), and check the agent's log to see why it cannot register its node",
+			),
+		];
+
+	return [];
+}
+
+function findResolverProblems({ resolver, domain }: Facts): readonly Finding[] {
+	if (resolver === undefined || resolver.answer === "found") return [];
+
+	return [
+		warning(
+			"dns-not-forwarded",
+			`the resolver ${resolver.address} does not forward queries for ${domain} to the agent (${resolver.answer})`,
+			`forward ${domain} to the agent's DNS port: use a server line in dnsmasq, a stub-zone in unbound, or Domains in systemd-resolved`,
+		),
+	];
+}
+
+/** Reports an open-file limit that is nearly exhausted (a failure) or merely low (a warning). */
+function findOpenFileProblems({ process }: Facts): readonly Finding[] {
+	if (process === undefined) return [];
+
+	const { openFiles, openFilesMax } = process;
+	const isLimitLow = openFilesMax < openFilesMin;
+	const isNearlyFull = openFiles > openFilesMax * openFilesShareMax;
+	if (!isLimitLow && !isNearlyFull) return [];
+
+	const createFinding = isNearlyFull ? failure : warning;
+	return [
+		createFinding(
+			"descriptors-few",
+			`the agent may open only ${openFilesMax} files and connections, and has ${openFiles} open`,
+			"raise the limit to 65536 and restart the agent: ulimit -n, LimitNOFILE= (systemd) or --ulimit nofile= (docker)",
+		),
+	];
+}
+
+function findAgentCertificateProblems({ certificates }: Facts, nowMs: number): readonly Finding[] {
+	return certificates.flatMap((certificate) => certificateProblems(certificate, renewalAdvice, nowMs));
+}
 
 function diskProblems({ disk, members, node }: Facts): readonly Finding[] {
 	if (disk === undefined) return [];
 	const { dir, isWritable, mode } = disk;
 	const problems: Finding[] = [];
 
+	// A server that announces a full disk through gossip is already reported by another rule.
 	const room = describeLowSpace(disk);
 	if (room !== undefined && !announcesFullDisk({ members }, node))
 		problems.push(failure("disk-full", `${dir} has ${room} left; the agent stops if it cannot write`, diskAdvice));
@@ -102,7 +120,8 @@ function diskProblems({ disk, members, node }: Facts): readonly Finding[] {
 		problems.push(failure("folder-unwritable", `this user cannot write to ${dir}`, advice));
 	}
 
-	if ((mode & 0o022) !== 0) {
+	const isWritableByOthers = (mode & 0o022) !== 0;
+	if (isWritableByOthers) {
 		const text = `other users may write to ${dir} (mode ${mode.toString(8)})`;
 		problems.push(warning("folder-open", text, `chmod 700 ${shellWord(dir)}`));
 	}

@@ -6,124 +6,141 @@ import { isLoopback } from "./addresses.ts";
 import { actionableJoinFailure, requiredServerCount } from "./server-rules.ts";
 import { readBuildVersion, upgradeAdvice } from "./versions.ts";
 
+/** The gossip statuses of a live member and a failed one. */
 const aliveStatus = 1;
 const failedStatus = 4;
 /** A larger clock skew interferes with TTLs and certificates, and makes logs hard to compare. */
 const clockDifferenceMsMax = 2_000;
 
-/** Rules about the pool of agents. */
+/** Rules about the agents in the gossip pool. */
 export const memberRules: readonly ((facts: Facts) => readonly Finding[])[] = [
 	failedMembers,
-
-	// An agent that joined or restarted later is unaware of members that failed earlier, so find them by their checks.
-	({ unhealthy, members, servers }) => {
-		const known = new Set(members.map(({ Name }) => Name));
-		return unhealthy
-			.filter(({ CheckID, Node }) => CheckID === "serfHealth" && !known.has(Node))
-			.map(({ Node }) => (servers.some(({ name }) => name === Node) ? forgottenServer(Node) : failedAgent(Node)));
-	},
-
-	(facts) => {
-		const cause = actionableJoinFailure(facts);
-		if (cause === undefined) return [];
-		const text = `this agent cannot join the agents in its configuration: ${lastReason(cause.text)}`;
-		return [failure(cause.code, text, cause.advice, about("node", facts.node))];
-	},
-
-	({ clocks }) =>
-		clocks
-			.filter(({ aheadMs }) => Math.abs(aheadMs) > clockDifferenceMsMax)
-			.map(({ name, aheadMs }) =>
-				warning(
-					"clock-differs",
-					`the clock on ${name} is ${formatDuration(Math.round(Math.abs(aheadMs) / 1_000) * 1_000)} ${aheadMs > 0 ? "ahead of" : "behind"} this machine's`,
-					"synchronize both clocks with a time server (chrony, systemd-timesyncd)",
-					about("node", name),
-				),
-			),
-
-	({ members }) => {
-		const builds = [
-			...new Set(members.filter(({ Status }) => Status === aliveStatus).map(({ Tags }) => readBuildVersion(Tags))),
-		].filter((build) => build !== "");
-
-		// Consul agents may remain in the pool, so their versions are compared only with each other.
-		const discoBuilds = builds.filter((build) => build.startsWith("disco "));
-		return discoBuilds.length > 1 || builds.length - discoBuilds.length > 1
-			? [
-					warning(
-						"version-differs",
-						`the agents have different versions: ${builds.sort().join(", ")}`,
-						"finish the upgrade: disco members shows the version of each agent",
-					),
-				]
-			: [];
-	},
-
+	findForgottenMembers,
+	findJoinFailure,
+	findClockSkew,
+	findMixedVersions,
 	duplicateNames,
-
-	({ members }) => {
-		const byId = new Map<string, string[]>();
-		for (const { Name, Addr, Port, Status, Tags } of members) {
-			const id = Tags["id"] ?? "";
-			if (Status === aliveStatus && id !== "") byId.set(id, [...(byId.get(id) ?? []), `${Name} at ${Addr}:${Port}`]);
-		}
-
-		return [...byId.values()]
-			.filter(({ length }) => length > 1)
-			.map((all) =>
-				failure(
-					"node-id-double",
-					`two agents have the same ID, because the data directory of one is a copy of the other's: ${all.sort().join(" and ")}`,
-					"stop the copy, move its data directory aside, and start it with an empty one",
-				),
-			);
-	},
-
-	({ advertiseAddress, isDev, members }) =>
-		!isDev &&
-		isLoopback(advertiseAddress) &&
-		members.some(({ Addr, Status }) => Status === aliveStatus && !isLoopback(Addr))
-			? [
-					failure(
-						"advertise-loopback",
-						`this agent advertises ${advertiseAddress}, a loopback address at which other machines cannot reach it`,
-						"set -advertise to an address of this machine that the other machines can reach",
-					),
-				]
-			: [],
-
-	({ isAddressGone, advertiseAddress, node }) => {
-		if (!isAddressGone) return [];
-		const text = `this machine no longer has the address ${advertiseAddress}, which other machines use to reach its agent`;
-		const advice =
-			"restart the agent (with disco-edge: docker restart disco), so that it uses the new address. If -bind or -advertise specifies the old address, change it first";
-		return [failure("address-gone", text, advice, about("node", node))];
-	},
-
-	({ keyrings }) =>
-		keyrings
-			.filter(
-				({ installed, primary, memberCount }) => installed.some((count) => count < memberCount) || primary.length > 1,
-			)
-			.map(({ pool }) =>
-				warning(
-					"gossip-keys-differ",
-					`the members of pool ${pool} do not all have the same gossip keys; an agent without the primary key loses contact`,
-					"disco keyring -list shows how many members have each key. Install the primary key everywhere (-install), switch to it (-use), and only then remove the others (-remove)",
-				),
-			),
+	findDuplicateIds,
+	findAdvertisedLoopback,
+	findLostAddress,
+	findGossipKeyMismatches,
 ];
 
-/** Returns the last line of an error that has one line per address. */
+/**
+ * Reports failed members that the queried agent does not know from gossip, because it joined or restarted after they
+ * failed. They are found by their failing `serfHealth` checks instead.
+ */
+function findForgottenMembers({ unhealthy, members, servers }: Facts): readonly Finding[] {
+	const known = new Set(members.map(({ Name }) => Name));
+	return unhealthy
+		.filter(({ CheckID, Node }) => CheckID === "serfHealth" && !known.has(Node))
+		.map(({ Node }) => (servers.some(({ name }) => name === Node) ? forgottenServer(Node) : failedAgent(Node)));
+}
+
+function findJoinFailure(facts: Facts): readonly Finding[] {
+	const cause = actionableJoinFailure(facts);
+	if (cause === undefined) return [];
+
+	const text = `this agent cannot join the agents in its configuration: ${lastReason(cause.text)}`;
+	return [failure(cause.code, text, cause.advice, about("node", facts.node))];
+}
+
+function findClockSkew({ clocks }: Facts): readonly Finding[] {
+	return clocks
+		.filter(({ aheadMs }) => Math.abs(aheadMs) > clockDifferenceMsMax)
+		.map(({ name, aheadMs }) => {
+			const roundedSkewMs = Math.round(Math.abs(aheadMs) / 1_000) * 1_000;
+			const direction = aheadMs > 0 ? "ahead of" : "behind";
+
+			return warning(
+				"clock-differs",
+				`the clock on ${name} is ${formatDuration(roundedSkewMs)} ${direction} this machine's`,
+				"synchronize both clocks with a time server (chrony, systemd-timesyncd)",
+				about("node", name),
+			);
+		});
+}
+
+function findMixedVersions({ members }: Facts): readonly Finding[] {
+	const aliveMembers = members.filter(({ Status }) => Status === aliveStatus);
+	const builds = [...new Set(aliveMembers.map(({ Tags }) => readBuildVersion(Tags)))].filter((build) => build !== "");
+
+	// disco and Consul agents may share a pool, so each product's versions are compared only with each other.
+	const discoVersionCount = builds.filter((build) => build.startsWith("disco ")).length;
+	const consulVersionCount = builds.length - discoVersionCount;
+	if (discoVersionCount <= 1 && consulVersionCount <= 1) return [];
+
+	return [
+		warning(
+			"version-differs",
+			`the agents have different versions: ${builds.sort().join(", ")}`,
+			"finish the upgrade: run disco members to see the version of each agent",
+		),
+	];
+}
+
+function findDuplicateIds({ members }: Facts): readonly Finding[] {
+	const byId = new Map<string, string[]>();
+	for (const { Name, Addr, Port, Status, Tags } of members) {
+		const id = Tags["id"] ?? "";
+		if (Status === aliveStatus && id !== "") byId.set(id, [...(byId.get(id) ?? []), `${Name} at ${Addr}:${Port}`]);
+	}
+
+	return [...byId.values()]
+		.filter(({ length }) => length > 1)
+		.map((agents) =>
+			failure(
+				"node-id-double",
+				`two agents have the same ID, because the data directory of one is a copy of the other's: ${agents.sort().join(" and ")}`,
+				"stop the copy, move its data directory aside, and start it with an empty one",
+			),
+		);
+}
+
+/** Reports that the agent advertises a loopback address, although some members run on other machines. */
+function findAdvertisedLoopback({ advertiseAddress, isDev, members }: Facts): readonly Finding[] {
+	if (isDev || !isLoopback(advertiseAddress)) return [];
+
+	const hasRemoteMember = members.some(({ Addr, Status }) => Status === aliveStatus && !isLoopback(Addr));
+	if (!hasRemoteMember) return [];
+
+	return [
+		failure(
+			"advertise-loopback",
+			`this agent advertises ${advertiseAddress}, a loopback address at which other machines cannot reach it`,
+			"set -advertise to an address of this machine that the other machines can reach",
+		),
+	];
+}
+
+function findLostAddress({ isAddressGone, advertiseAddress, node }: Facts): readonly Finding[] {
+	if (!isAddressGone) return [];
+
+	const text = `this machine no longer has the address ${advertiseAddress}, which other machines use to reach its agent`;
+	const advice =
+		"restart the agent (with disco-edge: docker restart disco), so that it uses the new address. If -bind or -advertise specifies the old address, change it first";
+	return [failure("address-gone", text, advice, about("node", node))];
+}
+
+/** Reports pools in which some members lack a gossip key, or in which members use different primary keys. */
+function findGossipKeyMismatches({ keyrings }: Facts): readonly Finding[] {
+	return keyrings
+		.filter(
+			({ installed, primary, memberCount }) => installed.some((count) => count < memberCount) || primary.length > 1,
+		)
+		.map(({ pool }) =>
+			warning(
+				"gossip-keys-differ",
+				`the members of pool ${pool} do not all have the same gossip keys; an agent without the primary key loses contact`,
+				"run disco keyring -list to see how many members have each key. Install the primary key everywhere (-install), switch to it (-use), and only then remove the others (-remove)",
+			),
+		);
+}
+
+/** Returns the last line of a join error, which lists one failure per address, without the line's bullet. */
 function lastReason(text: string): string {
-	return (
-		text
-			.trim()
-			.split("\n")
-			.at(-1)
-			?.replace(/^\s*\* /, "") ?? text
-	);
+	const lastLine = text.trim().split("\n").at(-1);
+	return lastLine?.replace(/^\s*\* /, "") ?? text;
 }
 
 function failedAgent(name: string): Finding {
@@ -132,8 +149,8 @@ function failedAgent(name: string): Finding {
 }
 
 /**
- * Reports a failed server that gossip has forgotten. It keeps its vote in Raft, but `force-leave` can no longer find
- * it.
+ * Describes a failed server that gossip has forgotten. It keeps its vote in Raft, but `force-leave` can no longer find
+ * it, so the advice names other commands.
  */
 function forgottenServer(name: string): Finding {
 	const advice = `start it again with its data directory. If it is permanently gone: disco cluster remove ${shellWord(name)}, or in an open cluster disco operator raft remove-peer`;
@@ -151,7 +168,8 @@ function failedMembers(facts: Facts): readonly Finding[] {
 		.flatMap(({ Name, Tags }) => {
 			if (Tags["role"] !== "consul") return [failedAgent(Name)];
 
-			// Without a quorum, `no-leader` lists the lost servers and the next step. Removing them would make things worse.
+			// Without a quorum, the `no-leader` problem lists the failed servers and the next step. The advice below to
+			// remove the server would make things worse.
 			if (!hasQuorum) return [];
 
 			const restart =

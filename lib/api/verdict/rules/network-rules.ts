@@ -7,8 +7,9 @@ import { shellWord } from "../shell-word.ts";
 export const networkRules: readonly ((facts: Pick<Facts, "services">) => readonly Finding[])[] = [unconnectedNetworks];
 
 /**
- * Returns one problem for each network that the registrator has marked as unconnected, because one command fixes all of
- * its services.
+ * Reports the Docker networks that a balancer is not connected to, which the registrator records in each affected
+ * service's metadata. There is one problem per network and balancer, because a single command fixes all of its
+ * services.
  */
 function unconnectedNetworks({ services }: Pick<Facts, "services">): readonly Finding[] {
 	const byCommand = new Map<string, { readonly network: string; readonly names: Set<string> }>();

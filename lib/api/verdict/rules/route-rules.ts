@@ -6,6 +6,7 @@ import { shellWord } from "../shell-word.ts";
 import { certificateProblems } from "./machine-rules.ts";
 import { isToolStarting } from "./tool-rules.ts";
 
+/** The maximum number of services that a message lists. */
 const namesMax = 5;
 
 /** Rules about the routes that the balancers report, and about those that they should report. */
@@ -20,7 +21,8 @@ function routeProblems({ routes, balancers }: Facts, nowMs: number): readonly Fi
 		routes.flatMap(({ Address, State }) => (State === "ok" || State === "degraded" ? Address : [])),
 	);
 
-	// HAProxy starts serving shortly before its balancer notices. The balancer's own problem covers that period.
+	// While a balancer is starting, it reports its routes as not loaded, even shortly after HAProxy has begun serving
+	// them. Those routes are skipped, because the balancer's own problem already covers that period.
 	const isStarting = balancers.some(
 		(balancer) => isToolStarting(balancer, nowMs) && balancer.Problems?.some(({ Code }) => Code === "balancer-down"),
 	);
@@ -38,26 +40,31 @@ function routeProblem(
 	const route = `${Address === "" ? "a route" : `route ${Address}`} of service ${Service}${project}`;
 	const advice = `disco routes${Address === "" ? "" : ` ${shellWord(Address)}`}`;
 
-	// `disco status` shows only the address and `Reason`, and several projects can have one address.
+	// `disco status` shows only the address and `Reason`. Several projects can use the same address, so `Reason` has to
+	// say which project is meant.
 	const ownerNote = project && ` (service ${Service}${project})`;
-	const isVacant = Cause === "no-instance" && Total === 0;
-	const hint = isVacant ? `; if this is intentional, run disco routes remove ${shellWord(Address)}` : "";
-	const more = {
+	const hasNoInstances = Cause === "no-instance" && Total === 0;
+	const hint = hasNoInstances ? `; if this is intentional, run disco routes remove ${shellWord(Address)}` : "";
+
+	const details = {
 		...about("route", Address),
 		Reason: reason + ownerNote + hint,
 		Instances: { Ready, Total },
 		...(Since && { Since }),
 	};
 
-	// In a blue-green setup, one version is always waiting for the reservation.
+	// In a blue-green setup, the host is reserved for one version while the other one waits. That is normal, so it is
+	// only a warning as long as the address is being served.
 	if (Cause === "reserved" && isServed)
-		return warning("route-degraded", `${route} is not in use: ${reason}`, advice, more);
-	if (State === "refused") return failure("route-refused", `${route} is refused: ${reason}`, advice, more);
-	if (State === "down") return failure("route-down", `${route} is down: ${reason}`, advice, more);
+		return warning("route-degraded", `${route} is not in use: ${reason}`, advice, details);
+	if (State === "refused") return failure("route-refused", `${route} is refused: ${reason}`, advice, details);
+	if (State === "down") return failure("route-down", `${route} is down: ${reason}`, advice, details);
 
-	// The route still responds, and the problem reported for its service or container already gives the reason.
-	const detail = (Cause === "check-failing" || isCrashCode(Cause)) && { IsDetail: true as const };
-	return warning("route-degraded", `${route} has a problem: ${reason}`, advice, { ...more, ...detail });
+	// The route still responds. A failing check or a crash is already reported for the service or container, so in those
+	// cases the route's problem is only a detail.
+	const isReportedElsewhere = Cause === "check-failing" || isCrashCode(Cause);
+	const finding = warning("route-degraded", `${route} has a problem: ${reason}`, advice, details);
+	return isReportedElsewhere ? { ...finding, IsDetail: true } : finding;
 }
 
 /**
@@ -67,23 +74,25 @@ function routeProblem(
 function routeCertificateProblems({ Address, State, Certificate }: MergedRoute, nowMs: number): readonly Finding[] {
 	if (Certificate === undefined || State === "down" || State === "refused") return [];
 
-	// Balancers up to 0.5.0 report a route with an expired certificate as merely degraded.
+	// Balancers up to 0.5.0 report a route with an expired certificate as merely degraded, so expiry is checked here too.
 	const notAfterMs = Date.parse(Certificate.NotAfter);
-	const isFile = Certificate.Source === "file";
 	const isExpired = notAfterMs <= nowMs;
-	if (!isExpired && !(isFile && State === "ok")) return [];
+	const isFile = Certificate.Source === "file";
+	const needsEarlyWarning = isFile && State === "ok";
+	if (!isExpired && !needsEarlyWarning) return [];
 
-	const renew = isFile
+	const advice = isFile
 		? "replace its file in the balancer's certificate directory"
 		: `disco routes ${shellWord(Address)}`;
-	return certificateProblems({ source: `the certificate of ${Address}`, notBeforeMs: 0, notAfterMs }, renew, nowMs).map(
-		(found) => ({ ...found, ...about("route", Address) }),
-	);
+	const certificate = { source: `the certificate of ${Address}`, notBeforeMs: 0, notAfterMs };
+	return certificateProblems(certificate, advice, nowMs).map((found) => ({ ...found, ...about("route", Address) }));
 }
 
 /** Finds services whose labels declare routes that no balancer reports. */
 function unreportedRoutes(facts: Facts, nowMs: number): readonly Finding[] {
 	const { summaries = [], balancers, routes, knowsAllTools, startedAgoMs } = facts;
+
+	// A missing route proves nothing unless every balancer has reported all of its routes.
 	if (!knowsAllTools || balancers.some(({ Ready, RoutesLeftOut = 0 }) => !Ready || RoutesLeftOut > 0)) return [];
 
 	const reported = new Set(routes.map(({ Service }) => Service.toLowerCase()));

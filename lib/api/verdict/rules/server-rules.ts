@@ -7,19 +7,24 @@ import { noLeaderOnEtcd } from "./etcd-rules.ts";
 import { lostServers, unknownServers } from "./lost-servers.ts";
 import { upgradeAdvice } from "./versions.ts";
 
-/** The maximum number of leader changes in ten minutes that causes no warning. An upgrade stays below it. */
+/** The maximum number of leader changes in ten minutes that causes no warning. A rolling upgrade stays below it. */
 const leaderChangesMax = 4;
 /** Servers that have just started elect a leader within this time. */
 const electionMsMax = 15_000;
 
-/** Returns how many servers must be alive to elect a leader: a majority, or just one if their log is in etcd. */
+/** The gossip statuses of a live member and a failed one. */
+const aliveStatus = 1;
+const failedStatus = 4;
+
+/** Returns how many servers must be alive to elect a leader: a quorum, or just one if their log is in etcd. */
 export function requiredServerCount(voterCount: number, { isOnEtcd }: Pick<Facts, "isOnEtcd">): number {
 	return isOnEtcd ? 1 : Math.floor(voterCount / 2) + 1;
 }
 
 /**
- * Returns why this agent could not join other agents, if an operator has to act. Peers that are not running yet are
- * normal for a server, and harmless for an agent that has found a leader.
+ * Returns why this agent could not join other agents, but only if an operator has to act. A failure that may just mean
+ * that the other agents are not running yet is ignored in two cases: on a server, where it is normal while the cluster
+ * starts, and on an agent that has found a leader anyway.
  */
 export function actionableJoinFailure({ joinFailure, leader, isServer }: Facts): Facts["joinFailure"] {
 	const mayBeTemporary = joinFailure?.code === "join-unreachable" || joinFailure?.code === "join-failed";
@@ -37,26 +42,26 @@ export const serverRules: readonly ((facts: Facts, nowMs: number) => readonly Fi
 	noSpareServer,
 	unhealthyServers,
 	separateServers,
-	({ leaderChanges = 0, isOnEtcd }) =>
-		leaderChanges > leaderChangesMax
-			? [
-					warning(
-						"leader-changes-often",
-						`the leader changed ${leaderChanges} times in the last 10 minutes; writes wait during each change`,
-						isOnEtcd
-							? 'check for overloaded servers, slow etcd disks, and packet loss between the servers and etcd; engine_lease = "10s" makes the servers wait longer'
-							: "check for overloaded servers, slow disks, and packet loss between the servers; performance.raft_multiplier = 5 makes them wait longer",
-					),
-				]
-			: [],
+	findFrequentLeaderChanges,
 ];
 
+function findFrequentLeaderChanges({ leaderChanges = 0, isOnEtcd }: Facts): readonly Finding[] {
+	if (leaderChanges <= leaderChangesMax) return [];
+
+	const text = `the leader changed ${leaderChanges} times in the last 10 minutes; writes wait during each change`;
+	const advice = isOnEtcd
+		? 'check for overloaded servers, slow etcd disks, and packet loss between the servers and etcd; engine_lease = "10s" makes the servers wait longer'
+		: "check for overloaded servers, slow disks, and packet loss between the servers; performance.raft_multiplier = 5 makes them wait longer";
+	return [warning("leader-changes-often", text, advice)];
+}
+
+/** Reports that there is no leader, with the most specific cause that the facts show. */
 function noLeader(facts: Facts, nowMs: number): readonly Finding[] {
-	// A failed join is reported separately, with its cause. On a copied data directory, the steps below would start a
-	// second cluster.
+	// A failed join is reported separately, with its cause. It must not get the recovery advice below, because on a
+	// copied data directory those steps would start a second cluster.
 	if (facts.leader !== "" || actionableJoinFailure(facts) !== undefined) return [];
 
-	// The other servers only seem to be lost, and a recovery would split the cluster.
+	// After an address change, the other servers only seem to be lost. Recovering without them would split the cluster.
 	if (facts.isAddressGone)
 		return [
 			failure("no-leader", "this agent cannot reach a leader, because its IP address has changed", "restart the agent"),
@@ -80,11 +85,10 @@ function noLeader(facts: Facts, nowMs: number): readonly Finding[] {
 	const needed = requiredServerCount(voters.length, facts);
 	const text = "there is no leader, so nothing can be written";
 
-	if (
-		facts.certificates.some(
-			({ isServerCertificate, notAfterMs }) => isServerCertificate === true && notAfterMs <= nowMs,
-		)
-	) {
+	const hasExpiredCertificate = facts.certificates.some(
+		({ isServerCertificate, notAfterMs }) => isServerCertificate === true && notAfterMs <= nowMs,
+	);
+	if (hasExpiredCertificate) {
 		return [
 			failure(
 				"no-leader",
@@ -94,12 +98,14 @@ function noLeader(facts: Facts, nowMs: number): readonly Finding[] {
 		];
 	}
 
+	// The token may not read the agent, so the cause cannot be narrowed down.
 	if (facts.node === "")
 		return [failure("no-leader", text, "run disco status on a server, with a token that can read that agent")];
 	if (voters.length === 0)
 		return [failure("no-leader", `${text}: ${explainMissingServers(facts)}`, missingServersAdvice(facts))];
 
-	if (voters.length - lost.length >= needed) {
+	const hasQuorum = voters.length - lost.length >= needed;
+	if (hasQuorum) {
 		if (facts.startedAgoMs < electionMsMax)
 			return [
 				warning(
@@ -108,6 +114,7 @@ function noLeader(facts: Facts, nowMs: number): readonly Finding[] {
 					"try again in a moment",
 				),
 			];
+
 		return [
 			failure(
 				"no-leader",
@@ -165,15 +172,16 @@ export function recoveryAdvice(
 	].join("\n");
 }
 
+/** Explains why no servers are known from the Raft configuration. */
 function explainMissingServers({ isServer, members, nodeId }: Facts): string {
 	if (!isServer) {
-		const known = members.some(({ Tags, Status }) => Tags["role"] === "consul" && Status === 1);
-		return known ? "the servers are not responding" : "this agent has not found any servers";
+		const knowsLiveServer = members.some(({ Tags, Status }) => Tags["role"] === "consul" && Status === aliveStatus);
+		return knowsLiveServer ? "the servers are not responding" : "this agent has not found any servers";
 	}
 
-	const own = members.find(({ Tags }) => Tags["id"] === nodeId);
-	const expected = Number(own?.Tags["expect"] ?? 0);
-	const present = members.filter(({ Tags, Status }) => Tags["role"] === "consul" && Status === 1).length;
+	const self = members.find(({ Tags }) => Tags["id"] === nodeId);
+	const expected = Number(self?.Tags["expect"] ?? 0);
+	const present = members.filter(({ Tags, Status }) => Tags["role"] === "consul" && Status === aliveStatus).length;
 	return expected > 1
 		? `the cluster has not been bootstrapped yet; it is waiting for ${expected} servers, and ${present} ${present === 1 ? "is" : "are"} present`
 		: "this server does not belong to a cluster yet";
@@ -182,14 +190,16 @@ function explainMissingServers({ isServer, members, nodeId }: Facts): string {
 function missingServersAdvice({ isServer, members }: Facts): string {
 	if (isServer && members.some(({ Tags }) => Number(Tags["expect"] ?? 0) > 1))
 		return "start the missing servers with the same -bootstrap-expect, and use -retry-join so that they find each other";
+
 	const join =
 		"specify the address of a running server with -retry-join, and check that the gossip key (encrypt) and the datacenter match that server's";
 	return isServer ? `${join}. Use -bootstrap only for the first server of a new cluster` : join;
 }
 
 /**
- * Warns if the next failure would stop all writes. A single server is assumed to be intentional, but two or four are
- * usually a mistake, and a lost server must be replaced in time.
+ * Warns if the next server failure would stop all writes, or if the number of servers is even. A single server is
+ * assumed to be intentional, but two or four are usually a mistake, and a failed server must be replaced before another
+ * one fails.
  */
 function noSpareServer(facts: Facts): readonly Finding[] {
 	const { leader, servers, members, isOnEtcd } = facts;
@@ -198,10 +208,12 @@ function noSpareServer(facts: Facts): readonly Finding[] {
 
 	const alive = voters.filter(({ isAlive }) => isAlive).length;
 	const spare = alive - requiredServerCount(voters.length, facts);
+
+	// The failed servers are the voters that are not alive, plus failed servers that only gossip still lists.
 	const lost = [
 		...voters.filter(({ isAlive }) => !isAlive).map(({ name }) => name),
 		...members
-			.filter(({ Tags, Status }) => Tags["role"] === "consul" && Status === 4)
+			.filter(({ Tags, Status }) => Tags["role"] === "consul" && Status === failedStatus)
 			.map(({ Name }) => Name)
 			.filter((name) => !voters.some((voter) => voter.name === name)),
 	];
@@ -210,28 +222,33 @@ function noSpareServer(facts: Facts): readonly Finding[] {
 		const text =
 			lost.length === 0 ? `there are only ${voters.length} servers` : `${lost.join(", ")} ${isOrAre(lost)} lost`;
 		const dir = isOnEtcd ? "" : " with the old data directory";
+		const advice =
+			lost.length === 0
+				? `add a third server (${joinHint})`
+				: `start ${lost.join(", ")} again${dir}, or add a new server (${joinHint}) before you remove the lost one`;
+
+		// A `server-lost` problem already recommends a replacement, in which case this warning is only a detail.
+		const hasServerLostProblem = !("error" in facts.lostServers) && facts.lostServers.length > 0;
 		return [
 			warning(
 				"no-spare-server",
 				`${text}: if one more server fails, nothing can be written`,
-				lost.length === 0
-					? `add a third server (${joinHint})`
-					: `start ${lost.join(", ")} again${dir}, or add a new server (${joinHint}) before you remove the lost one`,
-				// The `server-lost` problem already recommends a replacement.
-				"error" in facts.lostServers || facts.lostServers.length === 0 ? {} : { IsDetail: true },
+				advice,
+				hasServerLostProblem ? { IsDetail: true } : {},
 			),
 		];
 	}
 
-	return !isOnEtcd && voters.length % 2 === 0 && lost.length === 0
-		? [
-				warning(
-					"servers-even",
-					`${voters.length} servers tolerate the loss of ${spare}, which is no better than ${voters.length - 1} servers`,
-					`add a server, or remove one (run disco leave on a server that is not the leader)`,
-				),
-			]
-		: [];
+	// An even number is irrelevant on etcd, where servers do not vote, and is expected while a server is down.
+	if (isOnEtcd || voters.length % 2 !== 0 || lost.length > 0) return [];
+
+	return [
+		warning(
+			"servers-even",
+			`${voters.length} servers tolerate the loss of ${spare}, which is no better than ${voters.length - 1} servers`,
+			`add a server, or remove one (run disco leave on a server that is not the leader)`,
+		),
+	];
 }
 
 function unhealthyServers({ servers, members, leader }: Facts): readonly Finding[] {
@@ -257,12 +274,13 @@ function separateServers({ servers, members, leader, node }: Facts): readonly Fi
 	if (leader === "" || servers.length === 0) return [];
 
 	const known = new Set(servers.map(({ id }) => id));
-	// Servers of another incarnation are reported by `two-incarnations`.
+	// Servers of another incarnation (a restored copy of the cluster) are skipped, because the `two-incarnations` problem
+	// covers them.
 	const own = ownIncarnation({ members, node });
 
 	return members
 		.filter(({ Tags }) => readIncarnation(Tags) === own)
-		.filter(({ Tags, Status }) => Tags["role"] === "consul" && Status === 1 && !known.has(Tags["id"] ?? ""))
+		.filter(({ Tags, Status }) => Tags["role"] === "consul" && Status === aliveStatus && !known.has(Tags["id"] ?? ""))
 		.map(({ Name, Tags }) =>
 			failure(
 				"server-separate",

@@ -11,109 +11,140 @@ type Check = Facts["unhealthy"][number];
 
 /** Rules about the checks, services and nodes in the catalog. */
 export const serviceRules: readonly ((facts: Facts) => readonly Finding[])[] = [
-	({ unhealthy, summaries }) => {
-		// If the summaries include instance counts, each unhealthy service is already reported, so its checks are only
-		// details.
-		const detail = summaries !== undefined && hasCounts(summaries) && { IsDetail: true as const };
-		return unhealthy.flatMap((check) =>
-			checkProblems(check).map((found) =>
-				check.ServiceID === ""
-					? { ...found, ...about("node", check.Node) }
-					: { ...found, ...about("service", check.ServiceName), ...detail },
-			),
-		);
-	},
-
-	({ services, closedPorts, checks }) =>
-		services
-			// If the service has a check, that is more reliable than a single connection attempt from here.
-			.filter(({ ID }) => closedPorts.includes(ID) && !checks.some(({ ServiceID }) => ServiceID === ID))
-			.map(({ ID, Address, Port }) =>
-				failure(
-					"port-closed",
-					`clients are sent to service ${ID}, but nothing is listening at ${Address || "the node's address"}:${Port}`,
-					"start the program, deregister the service, or add a check to it",
-				),
-			),
-
-	({ services }) =>
-		services
-			.filter(({ Service }) => !isDnsLabel(Service) && !Service.split(".").every(isDnsLabel))
-			.map(({ Service, ID }) =>
-				warning(
-					"name-not-dns",
-					`many programs cannot find service ${ID} by DNS: ${JSON.stringify(Service)} is not a valid host name`,
-					"use letters, digits and hyphens",
-					about("service", Service),
-				),
-			),
-
-	({ node }) =>
-		node === "" || isDnsLabel(node)
-			? []
-			: [
-					warning(
-						"node-name-not-dns",
-						`many programs cannot find the node by DNS: ${JSON.stringify(node)} is not a valid host name`,
-						"set -node to a name that contains only letters, digits and hyphens",
-						about("node", node),
-					),
-				],
-
-	({ nodes, node, services }) => {
-		const localIds = new Set(services.map(({ ID }) => ID));
-		const catalogServices = nodes.find((each) => each.node === node)?.services ?? [];
-		return catalogServices
-			.filter(({ id, name }) => !localIds.has(id) && name !== "consul")
-			.map(({ id }) =>
-				warning(
-					"service-orphaned",
-					`the catalog has service ${id} on this node, but the agent does not`,
-					"the agent removes it within two minutes; if it remains, check the agent's log",
-				),
-			);
-	},
-
-	({ nodes }) =>
-		nodes
-			.filter((each) => !each.hasAgentCheck && !each.isExternal && each.services.length > 0)
-			.map(({ node }) =>
-				warning(
-					"node-orphaned",
-					`node ${node} has services, but no agent that checks them`,
-					'remove it (PUT /v1/catalog/deregister), or mark it with external-node = "true" in its Meta',
-				),
-			),
-
-	({ nodes }) =>
-		findDuplicates(nodes.map(({ node, address }) => [address, node])).map(([address, names]) =>
-			warning(
-				"node-address-double",
-				`nodes ${names.join(", ")} have the same address ${address}`,
-				"remove the nodes that no longer exist; every agent needs its own address",
-			),
-		),
-
-	({ nodes }) =>
-		findDuplicates(
-			nodes.flatMap((each) =>
-				each.services
-					.filter(({ port }) => port > 0)
-					.map(({ id, name, address, port }): [string, string] => [
-						`${name} ${address || each.address}:${port}${isLoopback(address) ? ` of node ${each.node}` : ""}`,
-						`${each.node}/${id}`,
-					]),
-			),
-		).map(([place, ids]) =>
-			warning(
-				"instance-double",
-				`${place} is registered ${ids.length} times: ${ids.join(", ")}`,
-				"it receives more than its share of the requests; deregister all but one",
-			),
-		),
+	findFailingChecks,
+	findClosedPorts,
+	findInvalidServiceNames,
+	findInvalidNodeName,
+	findOrphanedServices,
+	findOrphanedNodes,
+	findDuplicateNodeAddresses,
+	findDuplicateInstances,
 ];
 
-/** Maps patterns in the output of a failed check to a problem code and advice. The first match wins. */
+function findFailingChecks({ unhealthy, summaries }: Facts): readonly Finding[] {
+	// If the summaries include instance counts, each unhealthy service is already reported, so its checks are only
+	// details.
+	const areServicesReported = summaries !== undefined && hasCounts(summaries);
+	const detailMark = areServicesReported ? { IsDetail: true as const } : {};
+
+	return unhealthy.flatMap((check) =>
+		checkProblems(check).map((found) =>
+			check.ServiceID === ""
+				? { ...found, ...about("node", check.Node) }
+				: { ...found, ...about("service", check.ServiceName), ...detailMark },
+		),
+	);
+}
+
+/**
+ * Reports services whose port refuses connections. Services with a check are skipped, because the check is more
+ * reliable than a single connection attempt from here.
+ */
+function findClosedPorts({ services, closedPorts, checks }: Facts): readonly Finding[] {
+	return services
+		.filter(({ ID }) => closedPorts.includes(ID) && !checks.some(({ ServiceID }) => ServiceID === ID))
+		.map(({ ID, Address, Port }) =>
+			failure(
+				"port-closed",
+				`clients are sent to service ${ID}, but nothing is listening at ${Address || "the node's address"}:${Port}`,
+				"start the program, deregister the service, or add a check to it",
+			),
+		);
+}
+
+function findInvalidServiceNames({ services }: Facts): readonly Finding[] {
+	return services
+		.filter(({ Service }) => !isDnsLabel(Service) && !Service.split(".").every(isDnsLabel))
+		.map(({ Service, ID }) =>
+			warning(
+				"name-not-dns",
+				`many programs cannot find service ${ID} by DNS: ${JSON.stringify(Service)} is not a valid host name`,
+				"use letters, digits and hyphens",
+				about("service", Service),
+			),
+		);
+}
+
+function findInvalidNodeName({ node }: Facts): readonly Finding[] {
+	if (node === "" || isDnsLabel(node)) return [];
+
+	return [
+		warning(
+			"node-name-not-dns",
+			`many programs cannot find the node by DNS: ${JSON.stringify(node)} is not a valid host name`,
+			"set -node to a name that contains only letters, digits and hyphens",
+			about("node", node),
+		),
+	];
+}
+
+/**
+ * Reports services that the catalog lists on the queried agent's node, but that are not registered with the agent. The
+ * `consul` service is exempt, because the leader writes it directly to the catalog.
+ */
+function findOrphanedServices({ nodes, node, services }: Facts): readonly Finding[] {
+	const localIds = new Set(services.map(({ ID }) => ID));
+	const catalogServices = nodes.find((each) => each.node === node)?.services ?? [];
+
+	return catalogServices
+		.filter(({ id, name }) => !localIds.has(id) && name !== "consul")
+		.map(({ id }) =>
+			warning(
+				"service-orphaned",
+				`the catalog has service ${id} on this node, but the agent does not`,
+				"the agent removes it within two minutes; if it remains, check the agent's log",
+			),
+		);
+}
+
+function findOrphanedNodes({ nodes }: Facts): readonly Finding[] {
+	return nodes
+		.filter((each) => !each.hasAgentCheck && !each.isExternal && each.services.length > 0)
+		.map(({ node }) =>
+			warning(
+				"node-orphaned",
+				`node ${node} has services, but no agent that checks them`,
+				'remove it (PUT /v1/catalog/deregister), or mark it with external-node = "true" in its Meta',
+			),
+		);
+}
+
+function findDuplicateNodeAddresses({ nodes }: Facts): readonly Finding[] {
+	return findDuplicates(nodes.map(({ node, address }) => [address, node])).map(([address, names]) =>
+		warning(
+			"node-address-double",
+			`nodes ${names.join(", ")} have the same address ${address}`,
+			"remove the nodes that no longer exist; every agent needs its own address",
+		),
+	);
+}
+
+/** Reports instances of one service that are registered with the same address and port. */
+function findDuplicateInstances({ nodes }: Facts): readonly Finding[] {
+	const instances = nodes.flatMap((each) =>
+		each.services
+			.filter(({ port }) => port > 0)
+			.map(({ id, name, address, port }): [string, string] => {
+				// A loopback address refers to a different machine on each node, so the node is part of the endpoint.
+				const nodeSuffix = isLoopback(address) ? ` of node ${each.node}` : "";
+				const endpoint = `${name} ${address || each.address}:${port}${nodeSuffix}`;
+				return [endpoint, `${each.node}/${id}`];
+			}),
+	);
+
+	return findDuplicates(instances).map(([endpoint, ids]) =>
+		warning(
+			"instance-double",
+			`${endpoint} is registered ${ids.length} times: ${ids.join(", ")}`,
+			"it receives more than its share of the requests; deregister all but one",
+		),
+	);
+}
+
+/**
+ * Maps patterns in the output of a failed check to a problem code and advice. The first match wins. Where the code is
+ * undefined, a generic one such as `service-critical` is used.
+ */
 const causes: readonly (readonly [RegExp, ProblemCode | undefined, string])[] = [
 	[
 		/timed out|i\/o timeout|deadline exceeded|DeadlineExceeded/i,
@@ -130,9 +161,10 @@ const causes: readonly (readonly [RegExp, ProblemCode | undefined, string])[] = 
 	[/^HTTP \w+ \S+ 5\d\d|: 5\d\d /i, undefined, "the program itself returned an error: check its log"],
 ];
 
+/** Describes a check that is not passing. The result has at most one element. */
 function checkProblems(check: Check): readonly Finding[] {
 	const { CheckID, Name, Status, ServiceID, Node } = check;
-	// This check mirrors gossip, which the member rules already cover.
+	// This check only mirrors the node's gossip status, and the rules in `member-rules.ts` already report failed members.
 	if (CheckID === "serfHealth") return [];
 
 	const isService = ServiceID !== "";
@@ -161,8 +193,8 @@ function checkProblems(check: Check): readonly Finding[] {
 		];
 	}
 
-	const [, code, advice = "look at the program's log, and run the check manually"] =
-		causes.find(([pattern]) => pattern.test(check.Output)) ?? [];
+	const knownCause = causes.find(([pattern]) => pattern.test(check.Output));
+	const [, code, advice = "look at the program's log, and run the check manually"] = knownCause ?? [];
 	const fallbackCode = `${isService ? "service" : "node"}-${isCritical ? "critical" : "warning"}` as const;
 	return [
 		createProblem(

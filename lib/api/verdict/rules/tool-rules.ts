@@ -3,12 +3,11 @@ import type { Problem, ProblemCode } from "../../problems.ts";
 import type { Facts } from "../facts.ts";
 import { about, type Finding, failure, warning } from "../finding.ts";
 
-/** A tool that is not ready counts as starting for this long. */
+/** For this long after its start, a tool that is not ready is reported as starting, not as broken. */
 const startMsMax = 10_000;
 
 /**
- * The severity of each code that a tool can announce. Warnings are the problems during which sites keep responding as
- * before.
+ * The severity of each code that a tool can announce. A problem is only a warning if sites keep responding as before.
  */
 const severities = new Map<ProblemCode, Problem["Severity"]>([
 	["port-in-use", "failure"],
@@ -30,17 +29,23 @@ const severities = new Map<ProblemCode, Problem["Severity"]>([
 	["registrator-silent", "warning"],
 ]);
 
-/** Rules about what the tools announce. */
+/** Rules about the status that tools (balancers, registrators and template runners) announce to their agents. */
 export const toolRules: readonly ((facts: Facts, nowMs: number) => readonly Finding[])[] = [
-	({ tools, balancers }, nowMs) =>
-		[...balancers, ...tools.filter(({ Routes }) => Routes === undefined)].flatMap((tool) => toolProblems(tool, nowMs)),
+	({ tools, balancers }, nowMs) => {
+		// Only balancers report routes.
+		const otherTools = tools.filter(({ Routes }) => Routes === undefined);
+		return [...balancers, ...otherTools].flatMap((tool) => toolProblems(tool, nowMs));
+	},
 ];
 
 export function isToolStarting({ StartedAt }: Tool, nowMs: number): boolean {
-	// The tool's clock may be ahead.
+	// The tool's clock may be ahead of ours, so its start time can be in the future.
 	return Math.abs(nowMs - Date.parse(StartedAt)) < startMsMax;
 }
 
+/**
+ * Returns the problems that a tool announces. If there are none, reports whether it is not ready or has outdated files.
+ */
 function toolProblems(tool: Tool, nowMs: number): readonly Finding[] {
 	const { Name, Host, Ready, Summary, Files, Problems = [] } = tool;
 	const isBalancer = tool.Routes !== undefined;
@@ -50,6 +55,7 @@ function toolProblems(tool: Tool, nowMs: number): readonly Finding[] {
 
 	if (Problems.length > 0) {
 		return Problems.map(({ Code, Text, Advice = defaultAdvice, Container }) => {
+			// A crash is a problem of the container, not of the tool that noticed it.
 			if (isCrashCode(Code) && Container !== undefined)
 				return warning(Code, `on ${Host}, ${Text}`, Advice, {
 					...about("tool", `${Container} on ${Host}`),
@@ -58,6 +64,8 @@ function toolProblems(tool: Tool, nowMs: number): readonly Finding[] {
 
 			const details = { ...subject, Reason: Text };
 			const [code, severity] = [...severities].find(([known]) => known === Code) ?? [];
+
+			// A newer tool may announce a code that this version does not know. It is reported under a generic code.
 			if (code === undefined)
 				return failure(
 					isBalancer ? "balancer-problem" : "tool-problem",
@@ -65,7 +73,9 @@ function toolProblems(tool: Tool, nowMs: number): readonly Finding[] {
 					Advice,
 					details,
 				);
-			return (severity === "failure" ? failure : warning)(code, `${toolName}: ${Text}`, Advice, details);
+
+			const createFinding = severity === "failure" ? failure : warning;
+			return createFinding(code, `${toolName}: ${Text}`, Advice, details);
 		});
 	}
 
@@ -76,8 +86,10 @@ function toolProblems(tool: Tool, nowMs: number): readonly Finding[] {
 		? `${outdated.length} of its ${Files.length} files failed to render or are missing current data`
 		: Summary;
 	const details = { ...subject, Reason: reason };
+
 	if (isToolStarting(tool, nowMs))
 		return [warning("starting", `${toolName} is starting: ${reason}`, defaultAdvice, details)];
+
 	const text = `${toolName} is not ready: ${reason}`;
 	return [
 		isBalancer && !Ready

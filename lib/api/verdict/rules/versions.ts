@@ -1,12 +1,12 @@
 import type { MemberFact } from "../facts.ts";
 
 /**
- * Returns a member's version from its `build` tag. In that tag, disco's own version follows the API version; Consul
- * agents have only the API version.
+ * Returns a member's version from its `build` tag, which has the form `API_VERSION:REVISION`. For disco, the revision
+ * is a version number, and the result is "disco VERSION". For Consul, the result is the API version.
  */
 export function readBuildVersion(tags: Readonly<Record<string, string>>): string {
-	const [api = "", own = ""] = (tags["build"] ?? "").split(":");
-	return /^\d/.test(own) ? `disco ${own}` : api;
+	const [apiVersion = "", revision = ""] = (tags["build"] ?? "").split(":");
+	return /^\d/.test(revision) ? `disco ${revision}` : apiVersion;
 }
 
 /**
@@ -22,12 +22,13 @@ export function upgradeAdvice(id: string, members: readonly MemberFact[]): strin
 		.sort((a, b) => readDataFormat(b.Tags) - readDataFormat(a.Tags));
 	if (newest === undefined || readDataFormat(newest.Tags) === readDataFormat(member.Tags)) return undefined;
 
-	return `install ${readBuildVersion(newest.Tags)} on it and start it with its data directory: its older version may be unable to read the data that newer versions have written; if so, its log says that`;
+	return `install ${readBuildVersion(newest.Tags)} on it and start it with its data directory: its older version may be unable to read the data that newer versions have written (its log shows whether that is the cause)`;
 }
 
 /**
- * Returns the newest data format that a server supports (docs/internals/raft.md). Version 0.1.0 does not identify
- * itself as disco, and formats up to 3 were not announced.
+ * Returns the newest data format that a server supports (docs/internals/raft.md). Servers announce it only from format
+ * 4 on, so older ones are recognized by their version: those that identify themselves as disco support format 3, and
+ * version 0.1.0, which does not, supports format 1.
  */
 function readDataFormat(tags: Readonly<Record<string, string>>): number {
 	const announced = Number(tags["disco_data"]);

@@ -1,6 +1,7 @@
 import type { AgentMember } from "../../index.ts";
 import type { Facts, ServerFact } from "../facts.ts";
 
+/** Builds a gossip member, which is alive (status 1) by default. */
 export function member(
 	name: string,
 	overrides: { status?: number; address?: string; tags?: Record<string, string> } = {},
