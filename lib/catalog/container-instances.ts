@@ -1,16 +1,24 @@
 /**
- * Docker reassigns addresses and published ports to other containers after a restart, so an instance that came from a
- * container is used only while its registrator vouches for it. The agent, the registrator and the balancer share these
- * names (docs/reference/registrator.md).
+ * Names and types for service instances that come from Docker containers. The agent, the registrator and the balancer
+ * share them (docs/reference/registrator.md).
+ *
+ * After a restart, Docker may reassign a container's address and published ports to another container. Such an instance
+ * is therefore used only after a running registrator has confirmed it.
  */
 
-/** The Meta key with which a running registrator marks a service as a container. Its value is `OWNER:CONTAINER`. */
+/**
+ * The Meta key with which a running registrator marks a service as a container. Its value is `OWNER:CONTAINER`, where
+ * `OWNER` is the name that identifies the registrator.
+ */
 export const containerKey = "disco_container";
 
 /** The Meta key that holds the Compose project of a container that has an internal name. */
 export const projectKey = "disco_project";
 
-/** The ID prefix of the critical check that a container's service has until it is registered again. */
+/**
+ * The ID prefix of the check that marks a container's service as unconfirmed. The check is critical, so the service
+ * receives no traffic until the registrator registers it again.
+ */
 export const unconfirmedPrefix = "_unconfirmed:";
 
 export const unconfirmedCheck = {
@@ -23,8 +31,9 @@ export const unconfirmedCheck = {
 export const healthCheckPrefix = "docker:";
 
 /**
- * Returns whether Docker has yet to decide if a container is healthy. The check's output begins with Docker's name for
- * the state, and is empty until the registrator first writes it.
+ * Returns whether Docker has yet to decide if a container is healthy. That is the case if the check's output, which
+ * begins with Docker's health status, says `starting`, or if it is empty because the registrator has not written it
+ * yet.
  */
 export function isStartingCheck(check: Readonly<Record<"CheckID" | "Status" | "Output", string>>): boolean {
 	const { CheckID, Status, Output } = check;
@@ -34,8 +43,8 @@ export function isStartingCheck(check: Readonly<Record<"CheckID" | "Status" | "O
 type Meta = Readonly<Record<string, string>> | null | undefined;
 
 /**
- * Returns whether a service belongs to a container of the registrator with this owner name. Registrators up to 0.3.0 do
- * not set `containerKey`, so their services are recognized by their IDs.
+ * Returns whether a service belongs to a container of the registrator named `owner`. Registrators up to 0.3.0 do not
+ * set `containerKey`, so their services are recognized by their IDs, which also begin with `OWNER:`.
  */
 export function isOwnedContainer(owner: string, id: string, meta: Meta): boolean {
 	return (meta?.[containerKey] ?? id).startsWith(`${owner}:`);
@@ -45,13 +54,14 @@ export function isOwnedContainer(owner: string, id: string, meta: Meta): boolean
 export const localContainersFile = "containers.json";
 
 /**
- * The containers on this machine. They reach the balancer without going through the agent, which may be down or have no
- * leader.
+ * The containers on this machine. The registrator passes this list directly to the balancer, so that local routes keep
+ * working while the agent is down or has no leader.
  */
 export interface LocalContainers {
 	/** The name of this node, which is also the registrator's owner name. */
 	readonly node: string;
 	readonly services: readonly ContainerService[];
+	/** The running containers that may send requests to the balancer. */
 	readonly callers?: readonly Caller[];
 	/** The names of all containers, including stopped ones. Undefined until Docker has listed them. */
 	readonly existing?: readonly string[] | undefined;
@@ -59,16 +69,18 @@ export interface LocalContainers {
 	readonly gateway?: string | undefined;
 }
 
-/** A running container, with or without services. Its names are in lower case. */
+/**
+ * A running container as a possible source of requests, whether or not it has services. All names are in lower case.
+ */
 export interface Caller {
 	readonly name: string;
-	/** Empty outside of Compose. */
+	/** The container's Compose project; empty outside of Compose. */
 	readonly project: string;
 	/** The container's Compose service. Outside of Compose, its own name and the names of its registered services. */
 	readonly services: readonly string[];
 	/**
-	 * Only the addresses that this machine routes to a container bridge, so that no other host can receive the replies
-	 * sent to them.
+	 * The container's IP addresses, but only those that this machine routes to a container bridge. Another host cannot
+	 * impersonate these, because it would never receive the replies.
 	 */
 	readonly addresses: readonly string[];
 }
@@ -79,7 +91,7 @@ export interface ContainerService {
 	readonly address: string;
 	readonly port: number;
 	readonly meta: Readonly<Record<string, string>>;
-	/** Absent if other programs may change them. */
+	/** Absent if other programs may change the tags, because the registrator then does not know the current ones. */
 	readonly tags?: readonly string[];
 	/** Whether the agent runs a check for it. */
 	readonly hasCheck?: true;

@@ -1,9 +1,12 @@
-/** The keys that `disco deploy` shares with the status, the notifications and the web UI (docs/reference/deploy.md). */
+/**
+ * The KV keys in which `disco deploy` records its state, and the formats of their values. `disco status`, the
+ * notifications and the web UI read them (docs/reference/deploy.md).
+ */
 
 /** Every machine's balancer token may write under this prefix. */
 export const deploymentPrefix = "disco/routes/state/deploy/";
 
-/** The maximum number of keys that the status and the notifications read. Each project has two. */
+/** The maximum number of keys that `disco status` and the notifications read. Each project has two keys. */
 export const deploymentKeysMax = 2_000;
 
 /**
@@ -12,8 +15,9 @@ export const deploymentKeysMax = 2_000;
  */
 type KeyKind = "lock" | "result";
 
+/** The state of a deployment that is running or was interrupted. */
 export interface DeploymentProgress {
-	/** `USER@MACHINE` */
+	/** Who started the deployment, as `USER@MACHINE`. */
 	readonly Author: string;
 	readonly Since: string;
 	/** For each unfinished `SERVICE@NODE`, the short IDs of the containers that a rollback keeps. */
@@ -21,8 +25,8 @@ export interface DeploymentProgress {
 	/** Absent in records written by 0.5.0. */
 	readonly Gates?: Gates;
 	/**
-	 * Each route's baseline traffic counts from before the deployment. They are kept after a failure, because its errors
-	 * would distort a new baseline.
+	 * Each route's baseline traffic counts from before the deployment. They are kept for the next attempt if the
+	 * deployment fails, because the errors from that failure would distort a newly measured baseline.
 	 */
 	readonly Usual?: Readonly<Record<string, Readonly<Record<string, number>>>>;
 }
@@ -32,16 +36,17 @@ export interface DeploymentProgress {
  * template/balancer/routes/deployment-gates.ts applies it.
  */
 export interface Gates {
-	/** Keyed by `SERVICE@NODE`. */
+	/** The version switches in progress, keyed by `SERVICE@NODE`. */
 	readonly Switches: Readonly<Record<string, Switch>>;
-	/** `NAME@NODE` of containers whose requests are held back. The hold ends when the command loses its lock. */
+	/** `NAME@NODE` of containers whose requests are held back. The hold ends when `disco deploy` loses its lock. */
 	readonly Held: readonly string[];
 	/** `CONTAINER@NODE` of containers whose health command has passed, while Docker still says `starting`. */
 	readonly Healthy: readonly string[];
 }
 
-/** Two versions of a service on one host. A name also matches the numbered containers `NAME-1`, `NAME-2` and so on. */
+/** Selects which of two versions of a service on one host receives the requests. */
 export interface Switch {
+	/** The container names of both versions. A name also matches the numbered containers `NAME-1`, `NAME-2` and so on. */
 	readonly Names: readonly string[];
 	/** The containers that receive the requests. The others stay in standby as long as one of these is usable. */
 	readonly Serving: readonly string[];
@@ -50,14 +55,17 @@ export interface Switch {
 export interface DeploymentResult {
 	readonly Outcome: "deployed" | "rolled-back" | "failed";
 	readonly Time: string;
-	/** Mentions services, images and containers, but contains no variables or log lines. */
+	/**
+	 * A description of the outcome. It may name services, images and containers, but never includes environment variables
+	 * or log lines, which could be secret.
+	 */
 	readonly Text: string;
 }
 
 /**
- * The maintenance reason for a container that is being replaced. It makes balancers move the container's sticky
- * sessions too. It begins like the registrator's own reason, so that the registrator ends the maintenance when its TTL
- * expires.
+ * The maintenance reason for a container that is being replaced. When balancers see this reason, they also move the
+ * container's sticky sessions to other instances. It begins with the same words as the registrator's own maintenance
+ * reason, so that the registrator ends the maintenance when its TTL expires.
  */
 export const replacementReason = "draining until disco deploy has replaced it";
 
@@ -66,8 +74,8 @@ export function deploymentKey(project: string, kind: KeyKind): string {
 }
 
 /**
- * Returns the key that stores a project's releases. It has a different prefix, because every balancer reads all
- * deployment keys.
+ * Returns the key that stores a project's releases. It is outside of `deploymentPrefix`, because every balancer reads
+ * all keys under that prefix and does not need this one.
  */
 export function releasesKey(project: string): string {
 	return `disco/routes/state/releases/${project}`;
@@ -79,7 +87,7 @@ export function parseDeploymentKey(key: string, kind: KeyKind): string | undefin
 	return key === deploymentKey(project, kind) ? project : undefined;
 }
 
-/** Parses the value of a `lock` key. Returns undefined if another program wrote it. */
+/** Parses the value of a `lock` key. Returns undefined if it is not in the format that `disco deploy` writes. */
 export function parseProgress(text: string): DeploymentProgress | undefined {
 	const { Author, Since, Pending, Gates, Usual } = parseObject(text);
 	if (typeof Author !== "string" || !isTime(Since) || typeof Pending !== "object" || Pending === null) return undefined;
@@ -112,6 +120,7 @@ function parseGates(value: unknown): Gates {
 	return { Switches: Object.fromEntries(switches), Held: toStrings(Held), Healthy: toStrings(Healthy) };
 }
 
+/** Returns the fields of a parsed JSON object, or an empty object if the value is null or a primitive. */
 export function toFields(value: unknown): Readonly<Record<string, unknown>> {
 	return typeof value === "object" ? { ...value } : {};
 }
@@ -120,7 +129,7 @@ function toStrings(value: unknown): readonly string[] {
 	return Array.isArray(value) ? value.filter((each) => typeof each === "string") : [];
 }
 
-/** Parses the value of a `result` key. Returns undefined if another program wrote it. */
+/** Parses the value of a `result` key. Returns undefined if it is not in the format that `disco deploy` writes. */
 export function parseResult(text: string): DeploymentResult | undefined {
 	const { Outcome, Time, Text } = parseObject(text);
 	const isKnown = Outcome === "deployed" || Outcome === "rolled-back" || Outcome === "failed";
@@ -131,6 +140,7 @@ function isTime(value: unknown): value is string {
 	return typeof value === "string" && !Number.isNaN(Date.parse(value));
 }
 
+/** Parses a JSON object. Returns an empty object if the text is not valid JSON. */
 export function parseObject(text: string): Readonly<Record<string, unknown>> {
 	try {
 		return { ...(JSON.parse(text) as object) };

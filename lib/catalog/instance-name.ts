@@ -3,5 +3,6 @@
  * and otherwise `ID@NODE`.
  */
 export function shortInstanceName({ ID, Node }: { readonly ID: string; readonly Node: string }): string {
-	return `${/^[^:]+:([^:]+):\d+$/.exec(ID)?.[1] ?? ID}@${Node}`;
+	const containerName = /^[^:]+:([^:]+):\d+$/.exec(ID)?.[1];
+	return `${containerName ?? ID}@${Node}`;
 }

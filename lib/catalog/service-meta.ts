@@ -6,10 +6,12 @@ const valueLengthMax = 512;
 export function metaProblem(meta: Readonly<Record<string, string>>): string | undefined {
 	const pairs = Object.entries(meta);
 	if (pairs.length > pairsMax) return `Node metadata cannot contain more than ${pairsMax} key/value pairs`;
+
 	for (const [name, value] of pairs) {
 		const problem = pairProblem(name, value);
 		if (problem !== undefined) return `Couldn't load metadata pair ('${name}', '${value}'): ${problem}`;
 	}
+
 	return undefined;
 }
 

@@ -13,7 +13,7 @@ export function blake2b256(data: Uint8Array): Uint8Array {
 	return blake2b(data, options);
 }
 
-/** Works like `blake2b256`, in steps. */
+/** Works like `blake2b256`, but can pause, so that a large input does not block the event loop. */
 export function* blake2b256InSteps(data: Uint8Array): Steps<Uint8Array> {
 	const hash = blake2b.create(options);
 	for (let at = 0; at < data.length; at += stepBytes) {

@@ -15,6 +15,7 @@ export function crc32FromTable(bytes: Uint8Array, previous = 0): number {
 	return ~crc >>> 0;
 }
 
+/** The CRC of each byte value, for processing the input a byte at a time. */
 const table = Uint32Array.from({ length: 256 }, (_, byte) => {
 	let value = byte;
 	for (let bit = 0; bit < 8; bit++) value = value & 1 ? (value >>> 1) ^ 0xedb88320 : value >>> 1;

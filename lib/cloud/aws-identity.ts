@@ -14,12 +14,16 @@ export interface AwsCredentials {
 /** The addresses at which AWS serves instance metadata and task credentials. */
 const instanceMetadataUrl = "http://169.254.169.254";
 const taskCredentialsUrl = "http://169.254.170.2";
-/** These services run on the same machine, so a short timeout is enough. Outside of AWS, they never respond. */
+/**
+ * The metadata services are local to the machine, so a short timeout is enough. It also limits the wait outside of AWS,
+ * where they never respond.
+ */
 const timeoutMs = 2_000;
 const fileBytesMax = 1024 * 1024;
 
 /**
- * Returns the region from the settings, or else the region of this ECS task or EC2 instance. Error: `CLOUD_REFUSED`.
+ * Returns the region from the settings, or else the region of this ECS task or EC2 instance. Fails with
+ * `CLOUD_REFUSED`.
  */
 export async function awsRegion(settings: ProviderSettings, variables: Variables): Promise<string> {
 	try {
@@ -35,22 +39,21 @@ export async function awsRegion(settings: ProviderSettings, variables: Variables
 }
 
 async function detectRegion(variables: Variables): Promise<string | undefined> {
-	const task = variables["ECS_CONTAINER_METADATA_URI_V4"];
-	if (task)
-		return parseJsonResponse<{ TaskARN: string }>(await get(`${task}/task`), "the task's metadata").TaskARN?.split(
-			":",
-		)[3];
+	const taskMetadataUrl = variables["ECS_CONTAINER_METADATA_URI_V4"];
+	if (taskMetadataUrl) {
+		const task = parseJsonResponse<{ TaskARN: string }>(await get(`${taskMetadataUrl}/task`), "the task's metadata");
+		// An ARN has the form `arn:aws:ecs:REGION:...`.
+		return task.TaskARN?.split(":")[3];
+	}
 
-	const read = await openInstanceMetadata(variables);
-	return parseJsonResponse<{ region: string }>(
-		await read("dynamic/instance-identity/document"),
-		"the instance's metadata",
-	).region;
+	const readMetadata = await openInstanceMetadata(variables);
+	const document = await readMetadata("dynamic/instance-identity/document");
+	return parseJsonResponse<{ region: string }>(document, "the instance's metadata").region;
 }
 
 /**
  * Returns the first credentials found, searching in Consul's order: the settings, environment variables, the shared
- * credentials file, and the role of the task or instance. Error: `CLOUD_REFUSED`.
+ * credentials file, and the IAM role of the task or instance. Fails with `CLOUD_REFUSED`.
  */
 export async function awsCredentials(settings: ProviderSettings, variables: Variables): Promise<AwsCredentials> {
 	try {
@@ -81,6 +84,7 @@ function toCredentials(
 	return { accessKeyId, secretAccessKey, ...(sessionToken ? { sessionToken } : {}) };
 }
 
+/** Reads the selected profile from the shared credentials file, which has INI syntax. */
 function sharedCredentials(variables: Variables): AwsCredentials | undefined {
 	const path = variables["AWS_SHARED_CREDENTIALS_FILE"] || join(variables["HOME"] || homedir(), ".aws/credentials");
 	const wantedProfile = variables["AWS_PROFILE"] || "default";
@@ -101,8 +105,8 @@ function sharedCredentials(variables: Variables): AwsCredentials | undefined {
 }
 
 /**
- * Reads a file, or returns "" if it is missing or unreadable. A service often cannot read its home directory, and must
- * then use its role.
+ * Reads a file, or returns "" if it is missing or unreadable. That is not an error, because a system service often
+ * cannot read its home directory, and should then fall back to its IAM role.
  */
 function readOptionalFile(path: string): string {
 	try {
@@ -113,6 +117,7 @@ function readOptionalFile(path: string): string {
 	}
 }
 
+/** Fetches the temporary credentials of the container's IAM role or, outside of a container service, the instance's. */
 async function roleCredentials(variables: Variables): Promise<AwsCredentials | undefined> {
 	const relative = variables["AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"];
 	const container = variables["AWS_CONTAINER_CREDENTIALS_FULL_URI"] || (relative && `${taskCredentialsUrl}${relative}`);
@@ -147,8 +152,8 @@ async function openInstanceMetadata(variables: Variables): Promise<(path: string
 	const base = `${(variables["AWS_EC2_METADATA_SERVICE_ENDPOINT"] || instanceMetadataUrl).replace(/\/$/, "")}/latest`;
 	const options = { method: "PUT", headers: { "x-aws-ec2-metadata-token-ttl-seconds": "60" }, timeoutMs };
 
-	// With AWS's default hop limit, this response never reaches a container. The next request then either works without a
-	// session or reports the error.
+	// With AWS's default hop limit, the session token never reaches a container, so a failure here is ignored. The
+	// following request then either works without a session (IMDSv1) or reports the error.
 	const session = await request(new URL(`${base}/api/token`), options).catch(() => undefined);
 	const headers = session?.status === 200 ? { "x-aws-ec2-metadata-token": session.text.trim() } : {};
 

@@ -42,7 +42,8 @@ export async function awsAddresses(settings: ProviderSettings, variables: Variab
 		return response;
 	};
 
-	const found = await (service === "ecs" ? taskAddresses : instanceAddresses)(settings, call);
+	const listAddresses = service === "ecs" ? taskAddresses : instanceAddresses;
+	const found = await listAddresses(settings, call);
 	const addresses = found.filter((address) => isIP(address) !== 0);
 	if (addresses.length > 0) return addresses;
 
@@ -85,7 +86,9 @@ async function allPages(
 	return all;
 }
 
+/** The path of an instance's element in the XML response of EC2. */
 const instancePath = "DescribeInstancesResponse/reservationSet/item/instancesSet/item";
+/** The path of the address for each `addr_type` setting. Any other value selects the private IPv4 address. */
 const addressPaths: ReadonlyMap<string | undefined, string> = new Map([
 	["public_v4", `${instancePath}/ipAddress`],
 	["public_v6", `${instancePath}/networkInterfaceSet/item/ipv6AddressesSet/item/ipv6Address`],
@@ -169,7 +172,8 @@ async function taskAddresses(settings: ProviderSettings, call: SignedCall): Prom
 	const family = settings.get("ecs_family") || undefined;
 	const addresses: string[] = [];
 
-	for (const cluster of configuredCluster ? [configuredCluster] : await list("ListClusters", "clusterArns", {})) {
+	const clusters = configuredCluster ? [configuredCluster] : await list("ListClusters", "clusterArns", {});
+	for (const cluster of clusters) {
 		const names = await list("ListTasks", "taskArns", { cluster, family, desiredStatus: "RUNNING" });
 		for (let at = 0; at < names.length; at += pageSize) {
 			const { tasks = [] } = await callEcs("DescribeTasks", {
@@ -184,6 +188,7 @@ async function taskAddresses(settings: ProviderSettings, call: SignedCall): Prom
 	return addresses;
 }
 
+/** Returns a task's private IPv4 address, or undefined unless the task is running and has the configured tag. */
 function findTaskAddress(
 	{ desiredStatus, tags = [], attachments = [] }: EcsResponse["tasks"][number],
 	settings: ProviderSettings,

@@ -26,6 +26,7 @@ export async function discoverAddresses(
 	}
 
 	if (errors.length === 0) return [...addresses];
+
 	const message = `failed to discover agents: ${errors.join("; ")}`;
 	if (addresses.size === 0) throw new DiscoError("DISCOVERY_FAILED", message, { retryable: true });
 	logger.warn(message);

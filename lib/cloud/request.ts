@@ -19,14 +19,15 @@ export interface CloudResponse {
 	readonly text: string;
 }
 
-/** A page of 100 instances is about a megabyte. */
+/** Leaves ample room: a page of 100 EC2 instances is about a megabyte. */
 const responseBytesMax = 8 * 1024 * 1024;
 
-/** Sends one request without following redirects. Error: `CLOUD_UNREACHABLE`. */
+/** Sends one request without following redirects. Fails with `CLOUD_UNREACHABLE`. */
 export async function request(url: URL, options: CloudRequest): Promise<CloudResponse> {
 	// Metadata services use plain HTTP and must bypass proxies: a proxy would see the credentials, or return those of its
 	// own machine.
 	const variables = url.protocol === "https:" ? options.variables : undefined;
+	// `exchange` requires a signal, but only the timeout ends these requests, so this one is never aborted.
 	const { signal } = new AbortController();
 
 	try {

@@ -39,6 +39,7 @@ export function parseProviderSettings(text: string): ProviderSettings {
 
 	if (!settings.get("tag_key") || !settings.has("tag_value"))
 		throw invalid("provider=aws requires tag_key and tag_value");
+
 	const endpoint = settings.get("endpoint");
 	if (endpoint && !URL.canParse(endpointUrl(endpoint)))
 		throw invalid("the endpoint of provider=aws is not a valid URL");

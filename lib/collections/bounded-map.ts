@@ -1,6 +1,6 @@
 export interface MapLimits<Key, Value> {
 	readonly entriesMax?: number;
-	/** Limits the sum of the weights passed to `set`. */
+	/** Limits the total weight of all entries. A weight is any measure of size that the caller passes to `set`. */
 	readonly weightMax?: number;
 	/** Called for each entry that is evicted, replaced or deleted. */
 	readonly onRemoved?: (key: Key, value: Value) => void;
@@ -31,6 +31,8 @@ export class BoundedMap<Key, Value> {
 	get(key: Key): Value | undefined {
 		const entry = this.#entries.get(key);
 		if (entry === undefined) return undefined;
+
+		// A Map iterates in insertion order, so inserting the entry again makes it the newest.
 		this.#entries.delete(key);
 		this.#entries.set(key, entry);
 		return entry.value;

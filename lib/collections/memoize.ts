@@ -1,4 +1,4 @@
-/** Caches the result of `compute` for each argument. Use it only for objects that never change. */
+/** Caches the result of `compute` for each object, by identity. Use it only for objects that never change. */
 export function memoizeByObject<Source extends object, Result>(
 	compute: (source: Source) => Result,
 ): (source: Source) => Result {

@@ -2,7 +2,10 @@ import { untilBeatMs } from "./beat.ts";
 import type { Clock } from "./clock.ts";
 import { pause } from "./pause.ts";
 
-/** How long an event keeps causing follow-up work, such as a reload, probes and reports. */
+/**
+ * The process counts as active for this long after an event, because the event causes follow-up work such as a reload,
+ * probes and reports.
+ */
 const settleMs = 10_000;
 
 /** How often a loop polls shortly after an event, and how often while the process is idle. */
@@ -12,8 +15,8 @@ interface PollIntervals {
 }
 
 /**
- * Lets a process's polling loops slow down and run in sync while the process is idle. An event wakes them all
- * immediately.
+ * Tracks whether a process is active or idle, to save CPU time in its polling loops. While the process is idle, the
+ * loops poll less often and at the same moments, so that it wakes up rarely. An event wakes them all immediately.
  */
 export class Activity {
 	readonly #clock: Clock;
@@ -29,13 +32,13 @@ export class Activity {
 		return this.#clock.monotonicMs() >= this.#activeUntilMs;
 	}
 
-	/** Reports an event. */
+	/** Reports an event: marks the process as active, and wakes the idle loops. */
 	notify(): void {
 		this.#activeUntilMs = this.#clock.monotonicMs() + settleMs;
 		this.wakeOnce();
 	}
 
-	/** Wakes the idle loops once, for an event that causes no follow-up work. */
+	/** Wakes the idle loops without marking the process as active. Use it for an event that causes no follow-up work. */
 	wakeOnce(): void {
 		const sleepers = [...this.#sleepers];
 		this.#sleepers.clear();
@@ -49,7 +52,8 @@ export class Activity {
 	}
 
 	/**
-	 * Resolves when the next poll is due, or when the signal is aborted. A loop that passes `hasWork` does not slow down.
+	 * Resolves when the next poll is due, or when the signal is aborted. If `hasWork` is true, the short interval is used
+	 * even while the process is idle.
 	 */
 	pause({ activeMs, idleMs }: PollIntervals, signal: AbortSignal, hasWork = false): Promise<void> {
 		if (hasWork || !this.isIdle || signal.aborted) return pause(activeMs, this.#clock, signal);

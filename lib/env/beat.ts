@@ -1,5 +1,6 @@
 import type { Clock, Timer } from "./clock.ts";
 
+/** Aligned timers fire at multiples of this interval, which are called ticks. */
 const beatMs = 500;
 
 /**
@@ -11,12 +12,15 @@ export function afterAbout(delayMs: number, clock: Clock, callback: () => void):
 	return clock.after(Math.round((nowMs + delayMs) / beatMs) * beatMs - nowMs, callback);
 }
 
-/** A timer can fire slightly early. This margin keeps it from waiting for the same beat again. */
+/**
+ * A timer can fire slightly early. A tick that is this close counts as already reached, so that the caller does not run
+ * twice for the same tick.
+ */
 const earlyMsMax = 5;
 
 /**
- * Returns the time until the next multiple of `intervalMs`, at which all tasks with that interval or a divisor of it
- * run.
+ * Returns the time until the clock reaches the next multiple of `intervalMs`. Tasks that wait this way wake up together
+ * if their intervals are equal, or if one is a multiple of the other.
  */
 export function untilBeatMs(intervalMs: number, clock: Clock): number {
 	return intervalMs + earlyMsMax - ((clock.monotonicMs() + earlyMsMax) % intervalMs);

@@ -5,8 +5,8 @@ export interface Timer {
 
 export interface Clock {
 	/**
-	 * Returns the wall-clock time in milliseconds since the Unix epoch. It can jump, so use it only for times that people
-	 * see or files contain.
+	 * Returns the wall-clock time in milliseconds since the Unix epoch. It can jump, so use it only for timestamps that
+	 * are displayed or stored.
 	 */
 	nowMs(): number;
 	/**

@@ -1,15 +1,15 @@
 /** An append-only file, such as a log segment. */
 export interface AppendFile {
-	/** Number of bytes written so far, including those that are not synced. */
+	/** The number of bytes written so far, including those that are not synced yet. */
 	readonly sizeBytes: number;
 	/** Writes the pieces in order at the end of the file. They survive a crash only after `sync`. */
 	append(pieces: readonly Uint8Array[]): Promise<void>;
 	/** Resolves when everything appended so far survives a crash. */
 	sync(): Promise<void>;
 	/**
-	 * Works like `append` followed by `sync`, but in as few steps as the system allows. Use it for writes that a caller
-	 * is waiting for. Until `close`, the file may be longer than `sizeBytes` and padded with zeros, which are still there
-	 * after a crash.
+	 * Works like `append` followed by `sync`, but with as few system calls as possible. Use it for writes that a caller
+	 * is waiting for. It may preallocate space: until `close`, the file on disk can be longer than `sizeBytes` and padded
+	 * with zeros, and after a crash those zeros remain.
 	 */
 	appendSynced(pieces: readonly Uint8Array[]): Promise<void>;
 	/**
@@ -41,7 +41,10 @@ export interface Disk {
 	 * survives a crash.
 	 */
 	rename(from: string, to: string): Promise<void>;
-	/** Opens a file for appending. If it does not exist, creates an empty one (mode 0600) whose name survives a crash. */
+	/**
+	 * Opens a file for appending. If it does not exist, creates an empty one (mode 0600) and syncs the directory, so that
+	 * the file still exists after a crash.
+	 */
 	openAppend(path: string): Promise<AppendFile>;
 	/** Returns the sorted names in a directory; empty if the directory does not exist. */
 	list(dir: string): Promise<string[]>;

@@ -1,5 +1,5 @@
 /**
- * Interfaces for everything that the core must not use directly: time, randomness, network and disk.
+ * Interfaces for everything that the deterministic core must not use directly: time, randomness, network and disk.
  *
  * `lib/node` implements them with Node. `lib/env/testing/index.ts` (and `agent/sim`, which uses it) simulates them from
  * one seed, so that a whole cluster runs in one process, faster than real time, and a failure can be reproduced

@@ -50,9 +50,9 @@ export interface Network {
 	/** Connects to a peer. Fails with `CONNECTION_REFUSED` or `CONNECT_TIMEOUT`. */
 	connect(to: Address, options: { readonly timeoutMs: number } & StreamOptions): Promise<Connection>;
 	/**
-	 * Calls `listener` whenever new connections start to differ from earlier ones, for example because they are now
-	 * encrypted. Owners of long-lived connections then replace them, and resolve the promise once the old ones are
-	 * closed. Absent if this never happens.
+	 * Calls `listener` whenever the settings for new connections change, for example when encryption is turned on. The
+	 * listener should replace its long-lived connections, and resolve its promise once the old ones are closed. Absent on
+	 * networks whose settings never change.
 	 */
 	onChanged?(listener: () => Promise<unknown>): void;
 }

@@ -11,7 +11,9 @@ export interface Quiescence {
 	cancel(): void;
 }
 
-/** Creates a quiescence timer. Without `wait`, it calls back immediately after each change. */
+/**
+ * Creates a debounce timer that calls `onQuiet`. If `wait` is undefined, it calls back immediately after each change.
+ */
 export function createQuiescence(
 	wait: { readonly minMs: number; readonly maxMs: number } | undefined,
 	clock: Clock,
@@ -36,7 +38,8 @@ export function createQuiescence(
 			const nowMs = clock.monotonicMs();
 			deadlineMs ??= nowMs + wait.maxMs;
 			timer?.cancel();
-			timer = clock.after(Math.max(0, Math.min(wait.minMs, deadlineMs - nowMs)), () => {
+			const delayMs = Math.max(0, Math.min(wait.minMs, deadlineMs - nowMs));
+			timer = clock.after(delayMs, () => {
 				cancel();
 				onQuiet();
 			});

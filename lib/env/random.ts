@@ -8,6 +8,8 @@ export interface Random {
 /** Returns a random (version 4) UUID in lower case, RFC 4122 section 4.4. */
 export function uuid(random: Random): string {
 	const bytes = random.bytes(16);
+
+	// Set the version and variant bits.
 	bytes[6] = ((bytes[6] ?? 0) & 0x0f) | 0x40;
 	bytes[8] = ((bytes[8] ?? 0) & 0x3f) | 0x80;
 

@@ -12,7 +12,10 @@ export interface Reply {
 	readonly isCut: boolean;
 }
 
-/** Sends one HTTP request without following redirects. `timeoutMs` limits the whole exchange. */
+/**
+ * Sends one HTTP request without following redirects, and reads the response. `timeoutMs` limits the total time for
+ * both.
+ */
 export async function exchange(url: URL, options: SendOptions & { readonly bytesMax: number }): Promise<Reply> {
 	const { timeoutMs, bytesMax } = options;
 	const limit = createTimeoutSignal(options.signal, timeoutMs);
@@ -39,8 +42,9 @@ export async function exchange(url: URL, options: SendOptions & { readonly bytes
 }
 
 /**
- * Returns the time that the `Retry-After` header specifies, in seconds or as a date. The result is at most `waitMsMax`
- * from now.
+ * Returns the time (in milliseconds since the Unix epoch) at which the `Retry-After` header allows a retry, but at most
+ * `waitMsMax` from now. The header may hold a number of seconds or a date. Returns undefined if it is missing or
+ * invalid.
  */
 export function parseRetryAfter(
 	{ headers }: Pick<Reply, "headers">,

@@ -12,7 +12,8 @@ const redirectsMax = 10;
 const redirectStatuses = [301, 302, 303, 307, 308];
 
 /**
- * Fetches a small document with GET. Follows redirects, except from HTTPS to HTTP. Errors never contain the address.
+ * Fetches a small document with GET. Follows redirects, except from HTTPS to HTTP. Errors never contain the address,
+ * because it may include credentials.
  */
 export async function fetchDocument(address: string, options: DocumentOptions): Promise<Buffer> {
 	const signal = AbortSignal.timeout(options.timeoutMs);

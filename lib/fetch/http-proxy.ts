@@ -13,14 +13,14 @@ export interface ProxyTarget {
 
 /** An HTTP proxy. */
 export interface HttpProxy extends ProxyTarget {
-	/** The headers that the proxy needs, which contain its password. */
+	/** The headers to send to the proxy. They can contain its password. */
 	readonly headers: Readonly<Record<string, string>>;
 }
 
 /**
- * Returns the proxy for a server, following Go's rules: `HTTPS_PROXY` or `HTTP_PROXY` (in upper or lower case) applies,
- * depending on the server's protocol. Loopback addresses and the hosts in `NO_PROXY` use no proxy. Error:
- * `PROXY_INVALID`.
+ * Returns the proxy to use for a server, or undefined for a direct connection. It follows Go's rules: `HTTPS_PROXY` or
+ * `HTTP_PROXY` (in upper or lower case) applies, depending on the server's protocol. Loopback addresses and the hosts
+ * in `NO_PROXY` use no proxy. Fails with `PROXY_INVALID`.
  */
 export function proxyFor(
 	target: ProxyTarget,
@@ -31,7 +31,9 @@ export function proxyFor(
 	const text = variable(name);
 
 	const host = target.host.toLowerCase();
-	if (text === "" || host === "localhost" || ipNetworks(["127.0.0.0/8", "::1/128"]).has(host)) return undefined;
+	if (text === "") return undefined;
+	const isLoopback = host === "localhost" || ipNetworks(["127.0.0.0/8", "::1/128"]).has(host);
+	if (isLoopback) return undefined;
 
 	const noProxyEntries = variable("NO_PROXY").toLowerCase().split(",");
 	if (noProxyEntries.some((entry) => matchesNoProxy(host, target.port, entry.trim()))) return undefined;
@@ -39,14 +41,17 @@ export function proxyFor(
 	return parseProxy(text.includes("://") ? text : `http://${text}`, name);
 }
 
+/** Parses a proxy's URL. `name` is the environment variable that it came from, for the error message. */
 function parseProxy(text: string, name: string): HttpProxy {
 	const url = URL.canParse(text) ? new URL(text) : undefined;
 	if (url === undefined || !/^https?:$/.test(url.protocol)) {
-		// The value is not quoted, because it may contain a password.
+		// The message does not include the value, because it may contain a password.
 		throw new DiscoError("PROXY_INVALID", `${name} is not an HTTP proxy; use http://HOST:PORT or https://HOST:PORT`);
 	}
 
 	const protocol = url.protocol === "https:" ? "https" : "http";
+
+	// Percent-decode the credentials byte by byte. Unlike `decodeURIComponent`, this accepts bytes that are not UTF-8.
 	const credentials = `${url.username}:${url.password}`.replace(/%([\da-f]{2})/gi, (_, hex: string) =>
 		String.fromCharCode(Number.parseInt(hex, 16)),
 	);
@@ -70,8 +75,12 @@ function matchesNoProxy(host: string, port: number, entry: string): boolean {
 	if (entry === "*") return true;
 
 	const [, network = "", bits = ""] = /^(.+)\/(\d+)$/.exec(entry) ?? [];
-	if (isIP(network) !== 0) return Number(bits) <= (isIP(network) === 4 ? 32 : 128) && ipNetworks([entry]).has(host);
+	if (isIP(network) !== 0) {
+		const bitsMax = isIP(network) === 4 ? 32 : 128;
+		return Number(bits) <= bitsMax && ipNetworks([entry]).has(host);
+	}
 
+	// Split `[IPV6]`, `[IPV6]:PORT` or `HOST:PORT`. Any other entry is a host without a port.
 	const [, name = entry, onlyPort] = /^\[(.+)\](?::(\d+))?$/.exec(entry) ?? /^([^:]+):(\d+)$/.exec(entry) ?? [];
 	if (name === "" || (onlyPort !== undefined && Number(onlyPort) !== port)) return false;
 
@@ -80,7 +89,9 @@ function matchesNoProxy(host: string, port: number, entry: string): boolean {
 	return domain.startsWith(".") ? host.endsWith(domain) : host === domain || host.endsWith(`.${domain}`);
 }
 
-/** Opens a TCP connection to a server through a proxy (CONNECT). The caller starts TLS on it. Error: `PROXY_FAILED`. */
+/**
+ * Opens a TCP connection to a server through a proxy (CONNECT). The caller starts TLS on it. Fails with `PROXY_FAILED`.
+ */
 export async function tunnel(
 	proxy: HttpProxy,
 	target: ProxyTarget,

@@ -13,7 +13,7 @@ export interface SendOptions {
 	readonly verifies?: boolean;
 	/** Environment variables that can specify a proxy (default: none). */
 	readonly variables?: Readonly<Record<string, string | undefined>> | undefined;
-	/** Limits the wait for a proxy. `signal` must limit the rest. */
+	/** Limits only the time to open a tunnel through a proxy. Use `signal` to limit the rest of the request. */
 	readonly timeoutMs: number;
 	readonly signal: AbortSignal;
 }
@@ -28,6 +28,8 @@ export async function sendRequest(url: URL, options: SendOptions): Promise<Incom
 	const proxy = proxyFor(target, options.variables ?? {});
 	const headers = { Host: url.host, "User-Agent": "disco", ...options.headers };
 
+	// With a proxy, HTTPS goes through a CONNECT tunnel, while plain HTTP is sent to the proxy itself with the full URL
+	// as the path.
 	const isTunnel = proxy !== undefined && target.protocol === "https";
 	const isForwarded = proxy !== undefined && !isTunnel;
 	const { protocol, host, port } = isForwarded ? proxy : target;
@@ -44,6 +46,7 @@ export async function sendRequest(url: URL, options: SendOptions): Promise<Incom
 			...clientTls({ ca: options.ca }),
 			...(options.verifies === false && { rejectUnauthorized: false }),
 		};
+		// SNI must not carry an IP address, and an empty name turns it off.
 		const tls = { ...trust, servername: isIP(host) === 0 ? host : "" };
 		const tunnelOptions = isTunnel ? { socket: await tunnel(proxy, target, options.timeoutMs, signal) } : {};
 		request = https.request(url, { ...common, agent: new https.Agent({ ...tls, ...tunnelOptions }) });
@@ -51,7 +54,8 @@ export async function sendRequest(url: URL, options: SendOptions): Promise<Incom
 
 	return new Promise((resolve, reject) => {
 		request.on("response", resolve).on("error", reject);
-		// For a 101 response, this is the only event that Node emits.
+		// A 101 (Switching Protocols) response emits neither `response` nor `error`, so without this the promise would
+		// never settle.
 		request.on("close", () => reject(new Error("the connection was closed without a response")));
 		request.end(body);
 	});

@@ -42,13 +42,13 @@ export const consulRecordsRestored: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Records that are safe to drop: every Consul cluster creates them, even without the service mesh, and a server that is
- * new to a datacenter creates its own. Consul 1.16 and later also store internal resources.
+ * Records that disco drops without losing user data. Every Consul cluster creates them, even without the service mesh,
+ * and Consul recreates them if they are missing. `Resource` holds the internal resources of Consul 1.16 and later.
  */
 export const consulInternalRecords: ReadonlySet<string> = new Set([
 	...["ConnectCA", "ConnectCAProviderState", "ConnectCAConfig", "FederationState", "SystemMetadata", "ChunkingState"],
 	...["ServiceVirtualIP", "FreeVirtualIP", "KindServiceName", "ACLBootstrap", "Resource"],
 ]);
 
-/** The bit that tells older versions of Consul to skip a record that they do not recognize. */
+/** The bit in a record's type byte that allows versions of Consul that do not know the type to skip the record. */
 export const consulSkippable = 0x80;

@@ -20,7 +20,7 @@ export interface KvEntry {
 	readonly value: Buffer;
 }
 
-/** Limits the size of an export. Exports are made from API responses, so they may be just as large. */
+/** Limits the size of an export. It is as high as the limit for API responses, from which exports are made. */
 export const exportBytesMax = 256 * 1024 * 1024;
 
 /** Field names are case-insensitive, so these also match the API's `Key`, `Flags` and `Value`. */
@@ -28,15 +28,18 @@ const entryFields = { key: text, flags: unsigned64, value: text };
 const decodeEntries = listOf(objectOf(entryFields, { ignoreUnknown: true }));
 
 /**
- * Parses the output of `kv export` or of the API: a list of keys with base64 values, or one key per line. `name`
- * identifies the data in errors. Fails with `KV_EXPORT_INVALID`, which names the offending key. Callers parse
- * everything before they write.
+ * Parses the output of `kv export` or of the API: a JSON list of keys with base64 values, or one JSON object per line.
+ * `name` identifies the data in errors. Fails with `KV_EXPORT_INVALID`, which names the offending key. Callers must
+ * parse everything before they write, because the message says that nothing was written.
  */
 export function parseExport(data: string, name: string): readonly KvEntry[] {
 	return withoutPause(readExport(data, name));
 }
 
-/** Works like `parseExport`, in steps. The limits apply to a list or to each line, and also to the number of lines. */
+/**
+ * Works like `parseExport`, but can pause. `limits` applies to the list, or else to each line; `valuesMax` also caps
+ * the number of lines.
+ */
 export function* readExport(data: string, name: string, limits?: JsonLimits): Steps<readonly KvEntry[]> {
 	if (!/\S/.test(data)) throw invalid(`${name} is empty`);
 
@@ -61,10 +64,9 @@ export function* readExport(data: string, name: string, limits?: JsonLimits): St
 	return entries;
 }
 
-/**
- * The number of base64 characters between two pauses, and the number of characters that each entry adds to that count.
- */
+/** The amount of work between two pauses, measured in base64 characters. */
 const stepLength = 128 * 1024;
+/** The fixed cost of each entry in the same unit, so that many short entries also cause pauses. */
 const entryLength = 256;
 
 function* readEntries(data: string, name: string, limits?: JsonLimits): Steps<readonly Decoded<typeof entryFields>[]> {
@@ -82,12 +84,13 @@ function* readEntries(data: string, name: string, limits?: JsonLimits): Steps<re
 
 		// Reject trailing text, because any keys in it would be silently lost.
 		if (!isAt(end, reader)) {
-			const advice = "jq -s '.' combines several objects into one list";
+			const advice = "use jq -s '.' to combine several objects into one list";
 			throw new DiscoError("JSON_INVALID", `more text follows the first value; ${advice}`);
 		}
 
-		// A watch prints a single key as an object.
-		return decodeEntries(values.length > 1 || (isObject(first) && hasKey(first)) ? values : first, "");
+		// `disco watch` prints a single key as an object, which is treated as a list with one entry.
+		const isSequenceOfEntries = values.length > 1 || (isObject(first) && hasKey(first));
+		return decodeEntries(isSequenceOfEntries ? values : first, "");
 	} catch (error) {
 		throw invalid(`${name} is not a list of keys in the format of kv export (${errorMessage(error)})`);
 	}
@@ -96,6 +99,7 @@ function* readEntries(data: string, name: string, limits?: JsonLimits): Steps<re
 const nextObject = /[^\S\n]*\n\s*\{/y;
 const end = /\s*$/y;
 
+/** Returns whether a sticky pattern matches at the reader's position. */
 function isAt(pattern: RegExp, { text: data, at }: { readonly text: string; readonly at: number }): boolean {
 	pattern.lastIndex = at;
 	return pattern.test(data);
@@ -110,7 +114,7 @@ const base64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$
 /** Decodes padded base64 that spans one or more lines. Returns undefined for any other text. */
 export function fromBase64(text: string): Buffer | undefined {
 	const joined = /\s/.test(text) ? text.replace(/[\r\n]/g, "") : text;
-	// Test the pattern piece by piece, because a long string would overflow the stack.
+	// Test the pattern piece by piece, because matching it against a long string would overflow the stack.
 	for (let at = 0; at < joined.length; at += pieceLength) {
 		const piece = joined.slice(at, at + pieceLength);
 		const isLast = at + pieceLength >= joined.length;

@@ -1,7 +1,14 @@
 import { assert, DiscoError } from "../errors.ts";
 
-/** Size of a block in a POSIX.1-1988 "ustar" archive. */
+/**
+ * The size of a block in a POSIX.1-1988 "ustar" archive. Each file is a header block followed by its content, padded to
+ * whole blocks. Two blocks of zeros end the archive.
+ */
 const blockBytes = 512;
+
+/** The offsets of the fields in a header block. Numbers are stored as octal text. */
+const offsets = { name: 0, mode: 100, uid: 108, gid: 116, size: 124, mtime: 136, checksum: 148, type: 156, magic: 257 };
+
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
@@ -11,8 +18,8 @@ export interface TarFile {
 }
 
 /**
- * Yields the archive piece by piece, passing the given pieces through without copying them. Files have mode 0600, user
- * 0 and group 0.
+ * Yields an archive piece by piece. The files' content is passed through without being copied. Files have mode 0600,
+ * user 0 and group 0.
  */
 export function* encodeTar(files: readonly TarFile[], modifiedMs: number): Generator<Uint8Array> {
 	for (const { name, pieces } of files) {
@@ -46,14 +53,17 @@ export function decodeTar(archive: Uint8Array): ReadonlyMap<string, Uint8Array> 
 		const block = archive.subarray(at, at + blockBytes);
 		if (block.length < blockBytes) throw invalid("the archive is truncated");
 		if (block.every((byte) => byte === 0)) return files;
-		if (readOctal(block, 148, 8) !== computeChecksum(block)) throw invalid(`the header at byte ${at} is damaged`);
+		if (readOctal(block, offsets.checksum, 8) !== computeChecksum(block))
+			throw invalid(`the header at byte ${at} is damaged`);
 
-		const sizeBytes = readOctal(block, 124, 12);
+		const sizeBytes = readOctal(block, offsets.size, 12);
 		const from = at + blockBytes;
 		if (from + sizeBytes > archive.length) throw invalid("the archive is truncated");
 
-		const type = block[156];
-		if (type === 0 || type === 0x30) files.set(readText(block, 0, 100), archive.subarray(from, from + sizeBytes));
+		// A regular file has the type "0", or a zero byte in old archives.
+		const type = block[offsets.type];
+		const isRegularFile = type === 0 || type === 0x30;
+		if (isRegularFile) files.set(readText(block, offsets.name, 100), archive.subarray(from, from + sizeBytes));
 		at = from + sizeBytes + paddingSize(sizeBytes);
 	}
 }
@@ -63,22 +73,23 @@ function encodeHeader(name: string, sizeBytes: number, modifiedSeconds: number, 
 	const block = new Uint8Array(blockBytes);
 	const put = (value: string, at: number) => block.set(encoder.encode(value), at);
 
-	put(name, 0);
-	put(`${formatOctal(mode, 7)}\0`, 100);
-	put("0000000\0", 108);
-	put("0000000\0", 116);
-	put(`${formatOctal(sizeBytes, 11)}\0`, 124);
-	put(`${formatOctal(modifiedSeconds, 11)}\0`, 136);
-	put(name.endsWith("/") ? "5" : "0", 156);
-	put("ustar\u000000", 257);
+	put(name, offsets.name);
+	put(`${formatOctal(mode, 7)}\0`, offsets.mode);
+	put("0000000\0", offsets.uid);
+	put("0000000\0", offsets.gid);
+	put(`${formatOctal(sizeBytes, 11)}\0`, offsets.size);
+	put(`${formatOctal(modifiedSeconds, 11)}\0`, offsets.mtime);
+	// Type 5 is a directory, and type 0 a regular file.
+	put(name.endsWith("/") ? "5" : "0", offsets.type);
+	put("ustar\u000000", offsets.magic);
 
-	put(`${formatOctal(computeChecksum(block), 6)}\0 `, 148);
+	put(`${formatOctal(computeChecksum(block), 6)}\0 `, offsets.checksum);
 	return block;
 }
 
 /** Returns the sum of the header's bytes, counting the checksum field itself as spaces. */
 function computeChecksum(block: Uint8Array): number {
-	return block.reduce((sum, byte, at) => sum + (at >= 148 && at < 156 ? 0x20 : byte), 0);
+	return block.reduce((sum, byte, at) => sum + (at >= offsets.checksum && at < offsets.type ? 0x20 : byte), 0);
 }
 
 function formatOctal(value: number, width: number): string {

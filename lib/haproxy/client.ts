@@ -32,6 +32,7 @@ export class HaproxyClient {
 		this.#transport = transport;
 	}
 
+	/** Sends a command to a worker's Runtime API, and returns the reply. */
 	ask(address: SocketAddress, command: string, timeoutMs: number): Promise<string> {
 		return this.#exchange(address, command, `${command}\n`, timeoutMs);
 	}
@@ -90,9 +91,9 @@ export function isNotListening(error: unknown): boolean {
 }
 
 /**
- * Returns whether a reply is complete. A reply ends with an empty line, which reveals a list that was cut off after one
- * of its rows. HAProxy 2.6 omits that line after some commands that make changes, such as `del server`, so a single
- * newline is enough for those.
+ * Returns whether a reply is complete. A reply normally ends with an empty line. For `show` commands that line is
+ * required, because a list that was cut off after a row would otherwise look complete. HAProxy 2.6 omits it after some
+ * commands that make changes, such as `del server`, so a single newline is enough for all other commands.
  */
 function isComplete(command: string, reply: string): boolean {
 	const isList = /^(?:@\S+ )?show /.test(command);
@@ -100,7 +101,7 @@ function isComplete(command: string, reply: string): boolean {
 }
 
 function commandError(command: string, code: string, reason: string, cause?: unknown): DiscoError {
-	// Additional lines are a payload, which may be a private key.
+	// Quote only the first line. Any additional lines are a payload, which may be a private key.
 	const message = `"${command.split("\n")[0]}" failed: ${reason}`;
 	return new DiscoError(code, message, { cause, retryable: code !== "HAPROXY_ANSWER" });
 }

@@ -5,7 +5,10 @@ import { type HaproxyClient, isNoReplyError } from "./client.ts";
 
 /** How long HAProxy may take to reload. */
 const reloadMs = 60_000;
-/** The master replies immediately or refuses the connection, unless the machine is very busy. */
+/**
+ * How long to wait for the master's reply. It replies or refuses the connection immediately, unless the machine is very
+ * busy.
+ */
 const replyMs = 5_000;
 const pollDelay = { firstMs: 10, maxMs: 40 };
 /** The pause before a reload is requested again, if the master did not receive the request or declined it. */
@@ -14,9 +17,9 @@ const resendMs = 250;
 /** The status that the master reports about itself. */
 export interface MasterStatus {
 	readonly pid: number;
-	/** Includes failed reloads. */
+	/** The number of reloads so far, including failed ones. */
 	readonly reloads: number;
-	/** The outcome of the last start or reload. */
+	/** The outcome of the last start or reload. `running` means that it is still in progress. */
 	readonly load: "running" | "succeeded" | "failed";
 }
 
@@ -33,9 +36,9 @@ export class HaproxyMaster {
 	}
 
 	/**
-	 * Reloads HAProxy, and resolves when the new process is running or the signal is aborted. It uses the socket, because
-	 * SIGUSR2 would be lost while the master is starting or reloading. Errors: `HAPROXY_REFUSED` (the old process keeps
-	 * running), `HAPROXY_TIMEOUT`.
+	 * Reloads HAProxy, and resolves when the new process is running or the signal is aborted. It sends the command over
+	 * the socket, because a SIGUSR2 would be lost while the master is starting or reloading. Fails with `HAPROXY_REFUSED`
+	 * (the old process keeps running) or `HAPROXY_TIMEOUT`.
 	 */
 	async reload(signal: AbortSignal): Promise<void> {
 		const { clock } = this.#client;
@@ -47,7 +50,8 @@ export class HaproxyMaster {
 			const reply = await this.#client.askMaster(this.#path, "reload", replyMs).catch(ignoreNoReply);
 			if (reply?.startsWith("Success=1")) return;
 
-			// HAProxy 2.6 never replies to that command, and a reply can be late or lost, so the master's counter decides.
+			// A missing reply does not mean failure: HAProxy 2.6 never replies to `reload`, and a reply can be late or lost.
+			// So check whether the master's reload counter has gone up.
 			const after = await this.settled({ timeoutMs: remainingMs(), signal });
 			if (after === undefined) return;
 			if (after.reloads > before.reloads) {
@@ -62,7 +66,8 @@ export class HaproxyMaster {
 
 	/**
 	 * Waits until the master is neither starting nor reloading, and returns its status, or undefined if the signal is
-	 * aborted. With `pid`, it ignores any other master on the socket. Error: `HAPROXY_TIMEOUT`.
+	 * aborted. If `pid` is set, it also waits until that process is the master on the socket. Fails with
+	 * `HAPROXY_TIMEOUT`.
 	 */
 	async settled(options: {
 		readonly timeoutMs: number;
@@ -101,7 +106,7 @@ export class HaproxyMaster {
 
 	/**
 	 * Counts the HTTP requests in progress, the WebSockets and the TCP connections across all workers. Idle HTTP
-	 * connections are not counted. Fails with the client's errors.
+	 * connections are not counted. Fails with the errors of `HaproxyClient`.
 	 */
 	async openStreams(): Promise<Record<"requests" | "webSockets" | "tcp", number>> {
 		const processes = await this.#client.askMaster(this.#path, "show proc", replyMs);
@@ -109,8 +114,11 @@ export class HaproxyMaster {
 
 		for (const ask of this.#workers(processes, replyMs)) {
 			for (const stream of (await ask("show sess all")).split(/^0x/m)) {
-				// The Runtime API and HAProxy's own tasks have streams, too.
+				// Count only streams that came in through a listener, because the Runtime API and HAProxy's own tasks have
+				// streams too.
 				if (!/^ {2}frontend=(?!GLOBAL ).*listener=\S+ \(id=[1-9]/m.test(stream)) continue;
+
+				// Only HTTP streams have a transaction. Status 101 means that the connection was upgraded to a WebSocket.
 				const status = /^ {2}txn=.* status=(\S+)/m.exec(stream)?.[1];
 				if (status === undefined) counts.tcp++;
 				else counts[status === "101" ? "webSockets" : "requests"]++;
@@ -120,8 +128,8 @@ export class HaproxyMaster {
 	}
 
 	/**
-	 * Returns a command function for each worker that predates a reload. Such workers are still serving their open
-	 * connections. Fails with the client's errors.
+	 * Returns one function for each worker from before the last reload, which sends a command to that worker. Such
+	 * workers are still serving their open connections. Fails with the errors of `HaproxyClient`.
 	 */
 	async oldWorkers(timeoutMs: number): Promise<readonly ((command: string) => Promise<string>)[]> {
 		const processes = await this.#client.askMaster(this.#path, "show proc", replyMs);
@@ -129,6 +137,7 @@ export class HaproxyMaster {
 		return this.#workers(old, timeoutMs);
 	}
 
+	/** Returns one function for each worker in the output of `show proc`, which sends it a command through the master. */
 	#workers(processes: string, timeoutMs: number): readonly ((command: string) => Promise<string>)[] {
 		return Array.from(
 			processes.matchAll(/^(\d+) +worker/gm),
@@ -156,21 +165,25 @@ export function ignoreNoReply(error: unknown): undefined {
 	return undefined;
 }
 
-/** HAProxy 2.4 prints an extra number before the reload count, and does not count failed reloads. */
+/**
+ * Matches the master's row in `show proc`, and captures its PID, reloads, failed reloads, and major and minor version.
+ * HAProxy 2.4 prints an extra number before the reload count, and does not count failed reloads.
+ */
 const masterLine = /^(\d+) +master +(?:\d+ +)?(\d+) +(?:\[failed: (\d+)\] +)?\d+d\S+ +(\d+)\.(\d+)/m;
 
-/** Reads the reply to `show proc; show startup-logs`. Error: `HAPROXY_ANSWER`. */
+/** Parses the reply to `show proc; show startup-logs`. Fails with `HAPROXY_ANSWER`. */
 export function parseMasterStatus(reply: string): MasterStatus {
 	const [, pid, reloads, failed = 0, major, minor] = masterLine.exec(reply) ?? [];
 	if (pid === undefined)
 		throw new DiscoError("HAPROXY_ANSWER", `unexpected reply to "show proc": ${JSON.stringify(reply.slice(0, 200))}`);
 	const counts = { pid: Number(pid), reloads: Number(reloads) };
 
-	// Before HAProxy 3.1, the master replies only after loading has finished.
+	// Before HAProxy 3.1, the master replies only after loading has finished, so the failure counter shows the outcome.
 	const repliesEarly = Number(major) * 1000 + Number(minor) >= 3001;
 	if (!repliesEarly) return { ...counts, load: Number(failed) > 0 ? "failed" : "succeeded" };
 
-	// Later versions do not count every failure, but after one they list the remaining worker as an old worker.
+	// Later versions do not count every failure, so the startup log and the list of workers decide. After a failed
+	// reload, the surviving worker is listed as an old worker, and there is no current one.
 	if (reply.includes("Loading success")) return { ...counts, load: "succeeded" };
 	const hasNewWorker = /^# workers\n\d/m.test(reply);
 	const hasFailed = /Failed to load worker|Loading failure/.test(reply) || (!hasNewWorker && counts.reloads > 0);

@@ -37,7 +37,8 @@ export const nodeTransport: Transport = (address, request, { onEnd, onError }) =
 };
 
 export function formatSocketAddress(address: SocketAddress): string {
-	return "path" in address
-		? address.path
-		: `${address.host.includes(":") ? `[${address.host}]` : address.host}:${address.port}`;
+	if ("path" in address) return address.path;
+
+	const host = address.host.includes(":") ? `[${address.host}]` : address.host;
+	return `${host}:${address.port}`;
 }

@@ -2,17 +2,19 @@ import { DiscoError } from "../errors.ts";
 import { quoteText, stripByteOrderMark } from "../text/index.ts";
 import type { Position } from "./node.ts";
 
-/** A position in a file's text. The parsers of both syntaxes read through it. */
+/**
+ * Reads a configuration file's text and tracks the current position. Both the HCL parser and the JSON parser use it.
+ */
 export interface Cursor {
 	/** Returns the character at the position, or `distance` characters after it; empty at the end. */
 	peek(distance?: number): string;
-	/** Returns whether `expected` follows. */
+	/** Returns whether the text at the position starts with `expected`. */
 	at(expected: string): boolean;
 	/**
 	 * Skips and returns the match of a sticky (`y`) expression at the position; returns undefined if it does not match.
 	 */
 	take(pattern: RegExp): string | undefined;
-	/** Skips and returns `count` characters (UTF-16 units). */
+	/** Skips and returns `count` characters (UTF-16 code units). */
 	skip(count: number): string;
 	readonly ended: boolean;
 	/** Returns whether the parser should pause, because enough text has been read since this last returned true. */
@@ -32,8 +34,9 @@ interface Line {
 }
 
 /**
- * A position whose column is computed only on demand, because a line can be as long as the file. The class is kept
- * small, because positions make up half of the objects that the garbage collector has to visit in a parsed file.
+ * A position whose column is computed only on demand. Computing it scans the line, which can be as long as the whole
+ * file. The class has few fields, because positions make up half of the objects that the garbage collector has to visit
+ * in a parsed file.
  */
 class LazyPosition implements Position {
 	readonly #line: Line;
@@ -54,7 +57,8 @@ class LazyPosition implements Position {
 
 	get column(): number {
 		const before = this.#line.text.slice(this.#line.start, this.#offset);
-		// A character outside of the Basic Multilingual Plane has two UTF-16 units.
+		// A character outside of the Basic Multilingual Plane has two UTF-16 code units. Drop the second, so that it counts
+		// as one column.
 		return before.replaceAll(/[\udc00-\udfff]+/g, "").length + 1;
 	}
 }
@@ -62,9 +66,9 @@ class LazyPosition implements Position {
 /** Texts up to this length are read without a pause. */
 const firstStepLength = 4096;
 /**
- * Number of characters that are read between subsequent pauses. V8 marks the variables of a running generator only at a
- * `yield`. If a garbage collection ends before the next `yield`, it visits the whole tree in one go, which takes 100 ms
- * for 512 KiB of text.
+ * The number of characters that are read between later pauses. It is small for the sake of garbage collection: V8's
+ * incremental marking sees the variables of a running generator only at a `yield`. If a collection ends before the next
+ * `yield`, it has to visit the whole parsed tree in one go, which takes 100 ms for 512 KiB of text.
  */
 const stepLength = 128;
 
@@ -121,12 +125,14 @@ export function configError(code: string, at: Position, message: string): DiscoE
 /** Describes the text at the cursor for an "expected X, found Y" message. */
 export function describeNext(cursor: Cursor): string {
 	if (cursor.ended) return "the end of the file";
+	// Two code units are needed for a character outside of the Basic Multilingual Plane.
 	const [character = ""] = cursor.peek() + cursor.peek(1);
 	if (character === "\n" || character === "\r") return "the end of the line";
 
 	const quoted = character === '"' ? "'\"'" : quoteText(character);
 	if (/[“”„‟«»‘’]/.test(character)) return `${quoted}; use straight quotes (")`;
-	return /^"\\[xu]/.test(quoted) ? `the invisible character ${quoted}; delete it` : quoted;
+	const isEscaped = /^"\\[xu]/.test(quoted);
+	return isEscaped ? `the invisible character ${quoted}; delete it` : quoted;
 }
 
 /**

@@ -19,7 +19,7 @@ export function parseHcl(text: string, file: string): ConfigObject {
 	return withoutPause(readHcl(text, file));
 }
 
-/** Works like `parseHcl`, in steps. */
+/** Works like `parseHcl`, but can pause, so that a large file does not block the event loop. */
 export function* readHcl(text: string, file: string): Steps<ConfigObject> {
 	const cursor = createCursor(text, file);
 	const at = cursor.position();
@@ -40,6 +40,7 @@ function* takeEntries(cursor: Cursor, depth: number): Steps<ConfigEntry[]> {
 	}
 }
 
+/** Reads one entry: either `key = value`, or a block such as `key "label" { ... }` with any number of labels. */
 function* takeEntry(cursor: Cursor, depth: number): Steps<ConfigEntry> {
 	const keys: { readonly key: string; readonly at: Position }[] = [];
 	for (;;) {
@@ -76,6 +77,7 @@ function* takeEntry(cursor: Cursor, depth: number): Steps<ConfigEntry> {
 		throw cursor.fail(`expected "=" or "{" after the key ${quoteShort(key)}, found ${describeNext(cursor)}${advice}`);
 	}
 
+	// Each label wraps the block's body in another object: `a "b" { ... }` becomes `a = { b = { ... } }`.
 	let value: ConfigNode = yield* takeObject(cursor, depth + keys.length);
 	for (const label of labels.reverse()) {
 		value = { kind: "object", entries: [{ key: label.key, at: label.at, value }], at: label.at };
@@ -142,7 +144,10 @@ function* takeValue(cursor: Cursor, depth: number): Steps<ConfigNode> {
 	throw cursor.fail(`expected a value, found ${describeNext(cursor)}`);
 }
 
-/** Words that other formats use for `true` and `false`. HCL accepts only those two, in lower case. */
+/**
+ * Maps words that other formats use for booleans to the spelling to suggest. HCL accepts only `true` and `false`, in
+ * lower case.
+ */
 const boolWords: ReadonlyMap<string, string> = new Map([
 	...["true", "yes", "on"].map((word) => [word, "true"] as const),
 	...["false", "no", "off"].map((word) => [word, "false"] as const),

@@ -3,9 +3,9 @@ import { trimEndMatching } from "../text/index.ts";
 import type { Cursor } from "./cursor.ts";
 
 /**
- * Reads `<<MARK` up to a line that contains only `MARK`. As in HCL 1, the text keeps its last newline and the
- * whitespace before the closing `MARK`. With `<<-MARK`, that whitespace is instead removed from every line, unless some
- * line is indented less.
+ * Reads a heredoc: `<<MARK`, and the text up to a line that contains only `MARK`. As in HCL 1, the result keeps its
+ * last newline and the indentation of the closing `MARK`. With `<<-MARK`, that indentation is instead removed from
+ * every line, provided that all lines have it.
  */
 export function* takeHeredoc(cursor: Cursor): Steps<string> {
 	const start = cursor.position();

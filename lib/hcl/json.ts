@@ -16,7 +16,7 @@ export function parseJsonConfig(text: string, file: string): ConfigObject {
 	return withoutPause(readJsonConfig(text, file));
 }
 
-/** Works like `parseJsonConfig`, in steps. */
+/** Works like `parseJsonConfig`, but can pause, so that a large file does not block the event loop. */
 export function* readJsonConfig(text: string, file: string): Steps<ConfigObject> {
 	const cursor = createCursor(text, file);
 	skipBlanks(cursor);
@@ -116,6 +116,7 @@ function invalidStringError(cursor: Cursor, start: Position): DiscoError {
 	);
 }
 
+/** Returns advice to append to an error message if a comment begins at the cursor, and otherwise an empty string. */
 function commentAdvice(cursor: Cursor): string {
 	return cursor.at("//") || cursor.at("/*") || cursor.at("#") ? "; JSON has no comments: delete it, or use HCL" : "";
 }

@@ -14,13 +14,13 @@ export function parseConfig(text: string, file: string): ConfigObject {
 	return withoutPause(readConfig(text, file));
 }
 
-/** Works like `parseConfig`, in steps. */
+/** Works like `parseConfig`, but can pause, so that a large file does not block the event loop. */
 export function* readConfig(text: string, file: string): Steps<ConfigObject> {
 	if (/^\ufeff?\s*\{/.test(text)) return yield* readJsonConfig(text, file);
 	try {
 		return yield* readHcl(text, file);
 	} catch (error) {
-		// A .json file was meant to be JSON, so report the JSON parser's error instead.
+		// A file named .json was meant to be JSON, so run the JSON parser to throw its more relevant error instead.
 		if (file.toLowerCase().endsWith(".json")) yield* readJsonConfig(text, file);
 		throw error;
 	}

@@ -46,16 +46,16 @@ export function decodeObject<const Schema extends Fields>(
 		}
 	}
 
+	// Each unknown key becomes a decoder that throws, so that `decodeAll` reports it together with the invalid values.
 	const rejections = unknown.map((entry) => () => {
 		throw unknownKey(entry, path, Object.keys(schema));
 	});
-	const values = [...entriesByKey].map(
-		([key, entries]) =>
-			() =>
-				[key, schema[key]?.decode(entries, path === "" ? key : `${path}.${key}`)] as const,
-	);
+	const decoders = [...entriesByKey].map(([key, entries]) => {
+		const keyPath = path === "" ? key : `${path}.${key}`;
+		return () => [key, schema[key]?.decode(entries, keyPath)] as const;
+	});
 
-	return Object.fromEntries(decodeAll([...rejections, ...values])) as Decoded<Schema>;
+	return Object.fromEntries(decodeAll([...rejections, ...decoders])) as Decoded<Schema>;
 }
 
 /** Runs all decoders and collects their errors, so that one error reports every problem in a file. */
@@ -96,9 +96,12 @@ const text: Field<string> = lastValueField((node, path) => {
 const bool: Field<boolean> = lastValueField((node, path) => {
 	if (node.kind === "bool") return node.value;
 	if (node.kind === "number") return node.value !== 0;
-	const parsed = node.kind === "string" ? (node.value === "" ? false : parseBool(node.value)) : undefined;
-	if (parsed === undefined) throw valueError(node, path, "true or false");
-	return parsed;
+
+	if (node.kind === "string") {
+		const value = node.value === "" ? false : parseBool(node.value);
+		if (value !== undefined) return value;
+	}
+	throw valueError(node, path, "true or false");
 });
 
 /** A number, with or without quotes. */
@@ -171,8 +174,8 @@ function object<const Schema extends Fields>(
 			const last = objects.at(-1);
 			if (last === undefined) return {} as Decoded<Schema>;
 
-			const whole = options.repeated === "merge" ? objects.flatMap((each) => each.entries) : last.entries;
-			return decodeObject({ kind: "object", entries: whole, at: last.at }, schema, path);
+			const blockEntries = options.repeated === "merge" ? objects.flatMap((each) => each.entries) : last.entries;
+			return decodeObject({ kind: "object", entries: blockEntries, at: last.at }, schema, path);
 		},
 	};
 }
@@ -202,7 +205,10 @@ function labelled<const Schema extends Fields>(
 	};
 }
 
-/** A string that `parse` converts. If `parse` returns undefined, the error says that the value is not `wanted`. */
+/**
+ * A string that `parse` converts. If `parse` returns undefined, decoding fails. `expected` describes valid values for
+ * the error message, as in "a port number".
+ */
 function parsed<T>(parse: (text: string) => T | undefined, wanted: string): Field<T> {
 	return lastValueField((node, path) => {
 		const value = node.kind === "list" || node.kind === "object" ? undefined : parse(String(plainValue(node) ?? ""));
@@ -211,7 +217,9 @@ function parsed<T>(parse: (text: string) => T | undefined, wanted: string): Fiel
 	});
 }
 
-/** A block that can also be written as a single string, from which `parse` creates the block's content. */
+/**
+ * A block that can also be written as a single string. `parse` converts the string, and `blockField` decodes the block.
+ */
 function textOr<T>(parse: (text: string, path: string) => T, whole: Field<T>): Field<T> {
 	return {
 		decode(entries, path) {
@@ -286,23 +294,25 @@ function describeNode(node: ConfigNode): string {
 		case "bool":
 			return String(node.value);
 		case "string":
-			return node.value.length > 60 ? `${quoteText(node.value.slice(0, 57)).slice(0, -1)}..."` : quoteText(node.value);
+			if (node.value.length <= 60) return quoteText(node.value);
+			// Shorten the text, and put the ellipsis inside the closing quote.
+			return `${quoteText(node.value.slice(0, 57)).slice(0, -1)}..."`;
 	}
 }
 
 /** Maximum number of known names that a message lists. */
 const namesMax = 30;
 
-function unknownKey(entry: ConfigEntry, path: string, known: readonly string[]): DiscoError {
-	const place = path === "" ? "" : ` in ${path}`;
-	const suggestion = nearest(entry.key.toLowerCase(), known);
-	const list = known.length > namesMax ? "" : `; known keys are ${[...known].sort().join(", ")}`;
+function unknownKey(entry: ConfigEntry, path: string, knownKeys: readonly string[]): DiscoError {
+	const location = path === "" ? "" : ` in ${path}`;
+	const suggestion = nearest(entry.key.toLowerCase(), knownKeys);
+	const keyList = knownKeys.length > namesMax ? "" : `; known keys are ${[...knownKeys].sort().join(", ")}`;
 
 	const advice =
 		suggestion === undefined
-			? list || "; remove it, or see the list of keys in the documentation"
-			: ` (did you mean ${suggestion}?)${list}`;
-	return configError("CONFIG_KEY_UNKNOWN", entry.at, `unknown key "${entry.key}"${place}${advice}`);
+			? keyList || "; remove it, or see the list of keys in the documentation"
+			: ` (did you mean ${suggestion}?)${keyList}`;
+	return configError("CONFIG_KEY_UNKNOWN", entry.at, `unknown key "${entry.key}"${location}${advice}`);
 }
 
 /** Returns whether `thrown` is an error in a configuration file (in its syntax, a key or a value). */

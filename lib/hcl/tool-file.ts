@@ -1,6 +1,6 @@
 /**
- * Applies the conventions of consul-template's and envconsul's configuration files, and reports the entries that have
- * no effect.
+ * Options for `normalizeToolFile`, which applies the conventions of consul-template's and envconsul's configuration
+ * files. A path is the keys that lead to an entry, joined with dots, such as `consul.retry.backoff`.
  */
 import type { ConfigEntry, ConfigNode, ConfigObject } from "./node.ts";
 
@@ -27,15 +27,22 @@ const singleBlock =
 
 const nanosecondsPerMs = 1_000_000;
 
+/** The reason to report for an ignored key that configures only Go's HTTP client. */
 export const tunesGoClient = "it tunes Go's HTTP client";
 
-/** Returns the keys of a server's `transport` block for which disco has no equivalent. */
+/**
+ * Returns the paths of the keys in a server's `transport` block for which disco has no equivalent, each with the
+ * reason.
+ */
 export function ignoredTransportKeys(server: string): readonly (readonly [string, string])[] {
 	const keys = ["dial_keep_alive", "max_idle_conns", "max_idle_conns_per_host", "tls_handshake_timeout"];
 	return keys.map((key) => [`${server}.transport.${key}`, tunesGoClient]);
 }
 
-/** Converts a file into the form that the schemas expect, and warns about entries that have no effect. */
+/**
+ * Converts a consul-template or envconsul file into the form that the schemas expect, and warns about entries that have
+ * no effect. `parent` is the path of `object`, and is empty for the whole file.
+ */
 export function normalizeToolFile(object: ConfigObject, rules: ToolFileRules, parent = ""): ConfigObject {
 	const lastByKey = new Map(object.entries.map((entry) => [entry.key.toLowerCase(), entry]));
 
@@ -48,6 +55,7 @@ export function normalizeToolFile(object: ConfigObject, rules: ToolFileRules, pa
 		const reason = rules.ignored.get(path);
 		if (reason !== undefined) warn(`has no effect: ${reason}`);
 
+		// A repeated key replaces the earlier one, unless it is a block that may occur several times.
 		const last = lastByKey.get(key) ?? entry;
 		if (last !== entry && (!hasBlocks(value) || singleBlock.test(key))) {
 			warn(`has no effect: line ${last.at.line} replaces it; merge the two`);
@@ -57,6 +65,8 @@ export function normalizeToolFile(object: ConfigObject, rules: ToolFileRules, pa
 			if (value.value < nanosecondsPerMs) warn(`is ${value.text} nanoseconds; add a unit, as in "${value.text}s"`);
 			return [{ ...entry, value: { kind: "string", value: `${value.value}ns`, at: value.at } }];
 		}
+
+		// Drop the entry, so that the default applies.
 		if (value.kind === "string" && value.value === "" && optionalPath.test(path)) return [];
 		return [{ ...entry, value: normalizeValue(value, rules, path) }];
 	});

@@ -14,7 +14,8 @@ export function* withoutTrailingCommas(text: string): Steps<string> {
 	let from = 0;
 	let count = 0;
 
-	// An unterminated string matches up to the end of the text, so that no part of the text is scanned twice.
+	// The pattern matches whole strings, so that commas inside them are skipped, and trailing commas. An unterminated
+	// string matches up to the end of the text, so that no part of the text is scanned twice.
 	for (const found of text.matchAll(/"(?:[^"\\]|\\[\s\S])*(?:"|\\?$)|,(?=\s*[}\]])/g)) {
 		if (++count % matchesPerStep === 0) yield;
 		if (found[0] !== ",") continue;

@@ -2,7 +2,7 @@ import type { Steps } from "../async/steps.ts";
 import type { Decoder } from "./decode.ts";
 import { type Json, type JsonLimits, parseFirstJson, readJson } from "./parse.ts";
 
-/** Limits the values in a body. Decoding more of them would block the event loop. */
+/** Limits the number of values in a request's body, because decoding more would block the event loop for too long. */
 export const bodyLimits: JsonLimits = { valuesMax: 262_144, membersMax: 65_536 };
 
 /**
@@ -23,8 +23,8 @@ export function decodeBody<Value>(body: JsonBody, decode: Decoder<Value>): Value
 }
 
 /**
- * Returns the first JSON value of a body. `null` counts as an empty object, because in Go it leaves every field
- * unchanged.
+ * Returns the first JSON value of a body. `null` counts as an empty object, because decoding it in Go leaves every
+ * field unchanged.
  */
 export function bodyValue(body: JsonBody): Json {
 	const value = typeof body === "string" ? parseFirstJson(body, bodyLimits) : body.value();
@@ -36,7 +36,9 @@ export function bodyText(body: JsonBody): string {
 	return typeof body === "string" ? body : body.text;
 }
 
-/** Parses a body in steps. */
+/**
+ * Parses a body with pauses, so that a large one does not block the event loop. Errors are deferred (see `ParsedBody`).
+ */
 export function* parseBody(text: string, limits = bodyLimits): Steps<ParsedBody> {
 	try {
 		const value = yield* readJson({ text, at: 0 }, limits);

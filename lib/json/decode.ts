@@ -4,8 +4,8 @@ import type { Json } from "./parse.ts";
 import { type JsonSchema, schemaOf, withSchema } from "./schema.ts";
 
 /**
- * Converts a parsed value into a typed one. Fails with `JSON_FIELD_INVALID`, which names the field, the value and what
- * was expected.
+ * Converts a parsed value into a typed one. `field` is the value's path for error messages, and is empty for the whole
+ * body. Fails with `JSON_FIELD_INVALID`, which names the field, the value and what was expected.
  */
 export type Decoder<Value> = (value: Json, field: string) => Value;
 
@@ -15,8 +15,8 @@ type Shape = Readonly<Record<string, Decoder<unknown>>>;
 export type Decoded<Fields extends Shape> = { readonly [Name in keyof Fields]?: ReturnType<Fields[Name]> };
 
 /**
- * Returns a decoder for an object with these fields. As in Go, names are case-insensitive. `aliases` contains
- * additional accepted names in lower case. `null` means that the field is absent. An unknown field fails with
+ * Returns a decoder for an object with these fields. As in Go, names are case-insensitive. `aliases` maps additional
+ * accepted names, in lower case, to fields. `null` means that the field is absent. An unknown field fails with
  * `json: unknown field`, unless `ignoreUnknown` is set.
  */
 export function objectOf<Fields extends Shape>(
@@ -55,7 +55,7 @@ export function objectOf<Fields extends Shape>(
 	});
 }
 
-/** No field has a longer name. */
+/** An upper bound for the length of field names. A longer member name cannot match any field. */
 const nameLengthMax = 256;
 
 /**
@@ -134,8 +134,10 @@ const zeros: Readonly<Record<string, Json>> = {
 /** Returns the value that `null` means in a list or a map: the zero value of the elements' type, as in Go. */
 function zeroValue(item: Decoder<unknown>): Json {
 	const { type, anyOf } = schemaOf(item);
-	const [first = ""] = [type ?? anyOf?.[0]?.type ?? []].flat();
-	return zeros[first] ?? null;
+	// If the schema allows several types, the first one decides.
+	const types = [type ?? anyOf?.[0]?.type ?? []].flat();
+	const [firstType = ""] = types;
+	return zeros[firstType] ?? null;
 }
 
 /** Returns a decoder for a list. */

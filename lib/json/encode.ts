@@ -37,8 +37,10 @@ export function encodeJson(value: Encodable, pretty = false, level = 0): string 
 
 	const inner = pretty ? `\n${indentText.repeat(level + 1)}` : "";
 	const separator = pretty ? ": " : ":";
+	const names = isMap(value) ? [...value.keys()].sort(compareUtf8) : Object.keys(value);
+
 	let text = "";
-	for (const name of isMap(value) ? [...value.keys()].sort(compareUtf8) : Object.keys(value)) {
+	for (const name of names) {
 		const field = isMap(value) ? value.get(name) : value[name];
 		if (field === undefined) continue;
 		text += `${text === "" ? "{" : ","}${inner}${encodeString(name)}${separator}${encodeJson(field, pretty, level + 1)}`;
@@ -48,7 +50,7 @@ export function encodeJson(value: Encodable, pretty = false, level = 0): string 
 	return pretty ? `${text}\n${indentText.repeat(level)}}` : `${text}}`;
 }
 
-/** Joins the elements of a list or object, in the layout of `encodeJson`. */
+/** Joins already encoded elements into a list or object, with the same layout as `encodeJson`. */
 export function joinJsonElements(
 	open: string,
 	close: string,
@@ -63,14 +65,17 @@ export function joinJsonElements(
 	return `${open}${inner}${pieces.join(`,${inner}`)}${outer}${close}`;
 }
 
-/** Compares two strings by their UTF-8 bytes, as Go does. UTF-16 code units sort differently above U+D7FF. */
+/**
+ * Compares two strings by their UTF-8 bytes, as Go does. JavaScript compares UTF-16 code units, which gives a different
+ * order above U+D7FF.
+ */
 export function compareUtf8(a: string, b: string): number {
 	const length = Math.min(a.length, b.length);
 	for (let at = 0; at < length; at++) {
 		const left = a.charCodeAt(at);
 		const right = b.charCodeAt(at);
 		if (left !== right) {
-			// A surrogate belongs to a code point that is higher than any single code unit.
+			// A surrogate is half of a code point above U+FFFF, so it sorts after every code unit that is not a surrogate.
 			const leftSurrogate = left >= 0xd800 && left <= 0xdfff;
 			const rightSurrogate = right >= 0xd800 && right <= 0xdfff;
 			if (leftSurrogate !== rightSurrogate) return leftSurrogate ? 1 : -1;
@@ -88,11 +93,15 @@ function isMap(value: object): value is ReadonlyMap<string, Encodable> {
 	return value instanceof Map;
 }
 
+/** JSON has no NaN or infinity, so they are written as 0. */
 function encodeNumber(value: number): string {
 	return Number.isFinite(value) ? String(value) : "0";
 }
 
-/** Matches any character that may need escaping. Nearly all strings contain none. */
+/**
+ * Matches any character that may need escaping: everything except printable ASCII, and also `"`, `&`, `<`, `>` and the
+ * backslash. Nearly all strings contain none of these.
+ */
 const unusualCharacter = /[^ !#-%'-;=?-[\]-~]/;
 const htmlCharacters = /[<>&\u2028\u2029]/;
 

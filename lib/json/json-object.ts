@@ -9,10 +9,12 @@ export function parseObject(text: string): JsonObject {
 	}
 }
 
+/** Returns the value if it is an object (not an array), and otherwise an empty object. */
 export function asObject(value: unknown): JsonObject {
 	return typeof value === "object" && value !== null && !Array.isArray(value) ? (value as JsonObject) : {};
 }
 
+/** Returns the value if it is an array, and otherwise an empty array. */
 export function asList(value: unknown): readonly unknown[] {
 	return Array.isArray(value) ? value : [];
 }
@@ -21,7 +23,10 @@ export function asString(value: unknown): string | undefined {
 	return typeof value === "string" ? value : undefined;
 }
 
-/** Returns a count or a timestamp. Returns undefined for anything that is not a number that a `Date` can represent. */
+/**
+ * Returns the value if it is a number in a plausible range for a count or a timestamp, and otherwise undefined. The
+ * limit ensures that a `Date` can represent it.
+ */
 export function asNumber(value: unknown): number | undefined {
 	return typeof value === "number" && Math.abs(value) < 1e15 ? value : undefined;
 }

@@ -1,11 +1,11 @@
 /**
- * Longer integers are treated as infinite, because the conversion time grows faster than linearly with the number of
- * digits.
+ * Integers with more digits than this become `Infinity` instead of a bigint, because the time for that conversion grows
+ * faster than linearly with the number of digits.
  */
 const digitsMax = 1000;
 /**
- * Integers with up to this many digits are exact, and so are these powers of ten, so their quotient is rounded
- * correctly.
+ * A number with up to this many digits can be computed as its digits divided by a power of ten: 12.5 is 125 / 10. Both
+ * operands are exact in a double, so the result is rounded correctly.
  */
 const exactDigitsMax = 15;
 const exactPowers = Array.from({ length: exactDigitsMax }, (_, exponent) => Number(`1e${exponent}`));
@@ -20,34 +20,43 @@ export interface Position {
 
 /**
  * Reads the longest JSON number at the position, or returns undefined if no number begins there. Integers beyond 2^53
- * become bigint. Short numbers are computed directly from their digits, because a body can contain a hundred thousand
- * of them.
+ * become bigint. Short numbers are computed directly from their digits, which is faster than `Number()` and matters
+ * because a body can contain a hundred thousand of them.
  */
 export function readNumber(reader: Position): number | bigint | undefined {
 	const { text, at: start } = reader;
-	const first = text.charCodeAt(start) === charCodes.minus ? start + 1 : start;
-	const wholeEnd = text.charCodeAt(first) === charCodes.zero ? first + 1 : digitsEnd(text, first);
-	if (wholeEnd === first) return undefined;
+	const firstDigit = text.charCodeAt(start) === charCodes.minus ? start + 1 : start;
 
-	const fractionDigits =
-		text.charCodeAt(wholeEnd) === charCodes.point ? digitsEnd(text, wholeEnd + 1) - wholeEnd - 1 : 0;
-	const fractionEnd = fractionDigits === 0 ? wholeEnd : wholeEnd + 1 + fractionDigits;
+	// In JSON, an integer part that begins with 0 has no other digits.
+	const integerEnd = text.charCodeAt(firstDigit) === charCodes.zero ? firstDigit + 1 : digitsEnd(text, firstDigit);
+	if (integerEnd === firstDigit) return undefined;
+
+	const hasPoint = text.charCodeAt(integerEnd) === charCodes.point;
+	const fractionDigits = hasPoint ? digitsEnd(text, integerEnd + 1) - integerEnd - 1 : 0;
+	const fractionEnd = fractionDigits === 0 ? integerEnd : integerEnd + 1 + fractionDigits;
 	const end = exponentEnd(text, fractionEnd);
 	reader.at = end;
 
-	if (end === fractionEnd && wholeEnd - first + fractionDigits <= exactDigitsMax) {
-		const magnitude = digitsValue(text, first, end) / (exactPowers[fractionDigits] as number);
-		return first === start ? magnitude : -magnitude;
+	const hasExponent = end !== fractionEnd;
+	const digitCount = integerEnd - firstDigit + fractionDigits;
+	if (!hasExponent && digitCount <= exactDigitsMax) {
+		const magnitude = digitsValue(text, firstDigit, end) / (exactPowers[fractionDigits] as number);
+		return firstDigit === start ? magnitude : -magnitude;
 	}
 
 	const literal = text.slice(start, end);
 	const value = Number(literal);
-	return end === wholeEnd && literal.length <= digitsMax && !Number.isSafeInteger(value) ? BigInt(literal) : value;
+	const needsBigint = end === integerEnd && literal.length <= digitsMax && !Number.isSafeInteger(value);
+	return needsBigint ? BigInt(literal) : value;
 }
 
-/** Matches a run of digits. This is several times faster than a loop, but only for long runs. */
+/**
+ * Matches a run of digits. For long runs this is several times faster than a loop, so `findDigitsEnd` switches to it
+ * after 64 digits.
+ */
 const digits = /\d*/y;
 
+/** Returns the position after the run of digits that begins at `from`. */
 function digitsEnd(text: string, from: number): number {
 	let end = from;
 	while (end < text.length && text.charCodeAt(end) >= charCodes.zero && text.charCodeAt(end) <= charCodes.nine) {

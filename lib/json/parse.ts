@@ -5,12 +5,15 @@ import { skipSpace, stepLength, unexpected } from "./reader.ts";
 import { readLongString, readString } from "./string.ts";
 
 /**
- * A parsed JSON value. Integers beyond 2^53 with up to 1,000 digits are bigint. If a name is repeated, its last value
- * is used.
+ * A parsed JSON value. Objects are Maps, in which a repeated name has its last value. Integers beyond 2^53 with up to
+ * 1,000 digits are bigint.
  */
 export type Json = string | number | bigint | boolean | null | readonly Json[] | ReadonlyMap<string, Json>;
 
-/** Maximum nesting. Deeper values are rejected, because they could overflow the stack. */
+/**
+ * The maximum depth of nesting. Deeper values are rejected, because code that walks them recursively could overflow the
+ * stack.
+ */
 const depthMax = 200;
 
 /** Limits the total number of values in a text, and the number of members in one object. */
@@ -23,16 +26,17 @@ const noLimits: JsonLimits = { valuesMax: Number.POSITIVE_INFINITY, membersMax: 
 
 /**
  * Returns the first JSON value in `text` and ignores what follows it, as Go's `json.Decoder` does. Fails with
- * `JSON_INVALID`. The message is `EOF` if there is only whitespace, `unexpected EOF` if the value is incomplete, and
- * otherwise names the unexpected character and its position. It also fails if a limit is exceeded.
+ * `JSON_INVALID` if the text is invalid or exceeds a limit. The message is `EOF` if there is only whitespace,
+ * `unexpected EOF` if the value is incomplete, and otherwise names the unexpected character and its context, in Go's
+ * words.
  */
 export function parseFirstJson(text: string, limits = noLimits): Json {
 	return withoutPause(readJson({ text, at: 0 }, limits));
 }
 
 /**
- * Returns the first syntax error in a JSON text, with its offset in UTF-16 code units. The text must contain a single
- * value.
+ * Returns the first syntax error in a JSON text, with its offset in UTF-16 code units, or undefined if the text is
+ * valid. Any text after the first value counts as an error.
  */
 export function findJsonSyntaxError(text: string): { readonly offset: number; readonly reason: string } | undefined {
 	const reader: Position = { text, at: 0 };
@@ -57,7 +61,12 @@ interface OpenContainer {
 	name: string;
 }
 
-/** Works like `parseFirstJson`, in steps. It reads the value at the position, and advances past it. */
+/**
+ * Works like `parseFirstJson`, but can pause. It reads the value at the position, and advances past it.
+ *
+ * The parser uses no recursion: `open` is a stack of the lists and objects that are still being read, and each
+ * iteration reads one value.
+ */
 export function* readJson(reader: Position, limits = noLimits): Steps<Json> {
 	skipSpace(reader);
 	if (reader.at >= reader.text.length) throw new DiscoError("JSON_INVALID", "EOF");
@@ -89,6 +98,7 @@ export function* readJson(reader: Position, limits = noLimits): Steps<Json> {
 	}
 }
 
+/** Checks that another member is allowed in an object that has `count` members, and that a name comes next. */
 function expectName(reader: Position, count: number, membersMax: number): void {
 	if (count >= membersMax) throw new DiscoError("JSON_INVALID", `more than ${membersMax} members in one object`);
 	skipSpace(reader);
@@ -112,12 +122,12 @@ function consume(reader: Position, character: string): boolean {
 	return true;
 }
 
-/** All empty objects share this map, because a map takes 200 bytes for two characters of input. */
+/** All empty objects share this map. Otherwise, each two-character `{}` in the input would cost 200 bytes of memory. */
 const emptyObject: ReadonlyMap<string, Json> = new Map();
 
 /**
- * Reads a value that is not a string. For a non-empty list or object, it only pushes it onto `open` and returns
- * undefined.
+ * Reads a value that is not a string. If the value is a non-empty list or object, reads only its opening bracket,
+ * pushes a new container onto `open`, and returns undefined.
  */
 function beginValue(reader: Position, open: OpenContainer[]): Json | undefined {
 	switch (reader.text.charAt(reader.at)) {
@@ -147,7 +157,7 @@ function beginValue(reader: Position, open: OpenContainer[]): Json | undefined {
 
 /**
  * Adds a value to the innermost list or object, and closes every container that ends after it. Returns the outermost
- * value once that is complete.
+ * value once that is complete, and undefined while more values are expected.
  */
 function addValue(reader: Position, open: OpenContainer[], complete: Json): Json | undefined {
 	let value = complete;

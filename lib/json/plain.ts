@@ -3,8 +3,8 @@ import { compareUtf8 } from "./encode.ts";
 import type { Json } from "./parse.ts";
 
 /**
- * Converts a parsed value into plain data without maps and big integers, because the replicated log stores JSON. Names
- * are sorted, because that is how Go prints the maps in untyped fields.
+ * Converts a parsed value into plain data without Maps and bigints, so that `JSON.stringify` can serialize it for the
+ * replicated log. Names are sorted, because Go sorts them when it prints a map.
  */
 export function plainData(value: Json): unknown {
 	if (typeof value === "bigint") return Number(value);

@@ -4,7 +4,10 @@ import type { Position } from "./number.ts";
 /** Number of characters that are read between two pauses. */
 export const stepLength = 16 * 1024;
 
-/** Matches a run of whitespace. This is several times faster than a loop, but only for long runs. */
+/**
+ * Matches a run of whitespace. For long runs this is several times faster than a loop, so `skipSpace` switches to it
+ * after 64 characters.
+ */
 const spaces = /[ \n\r\t]*/y;
 
 export function skipSpace(reader: Position): void {
@@ -23,6 +26,10 @@ export function unexpectedEof(): DiscoError {
 	return new DiscoError("JSON_INVALID", "unexpected EOF");
 }
 
+/**
+ * Returns the error for the character at the position. `where` describes the context in Go's words, such as "after
+ * object key".
+ */
 export function unexpected(reader: Position, where: string): DiscoError {
 	const character = reader.text[reader.at];
 	if (character === undefined) return unexpectedEof();

@@ -5,14 +5,17 @@ import { stepLength, unexpected, unexpectedEof } from "./reader.ts";
 
 const quote = 0x22;
 const backslash = 0x5c;
-/** V8 copies slices up to this length. */
+/**
+ * V8 copies slices of a string up to this length. A longer slice refers to the original string, and keeps all of it in
+ * memory.
+ */
 const copiedLengthMax = 12;
 /** Length of the longest escape, `\uXXXX`. */
 const escapeLengthMax = 6;
 
 /**
- * Reads the string at the position. If the string is too long, it returns undefined without advancing, and the caller
- * must use `readLongString`.
+ * Reads the string at the position. If the string is too long to read without a pause, it returns undefined without
+ * advancing, and the caller must use `readLongString`.
  */
 export function readString(reader: Position): string | undefined {
 	const { text } = reader;
@@ -22,14 +25,15 @@ export function readString(reader: Position): string | undefined {
 	if (text.charCodeAt(end) !== quote) return undefined;
 
 	reader.at = end + 1;
-	// Longer slices would keep the whole text in memory.
+
+	// Only a short string without escapes is sliced directly, because a longer slice would keep the whole text in memory.
 	if (end - start < copiedLengthMax && plain === end) return text.slice(start, end);
 	return unescapeLiteral(text.slice(start - 1, end + 1));
 }
 
 /**
- * Matches up to `stepLength` characters that need no unescaping. This is several times faster than a loop, but only for
- * long runs.
+ * Matches a run of characters that need no unescaping. For long runs this is several times faster than a loop, so
+ * `findPlainEnd` switches to it after the first few characters.
  */
 const plainRun = new RegExp(`[ !#-[\\]-\\uffff]{0,${stepLength - copiedLengthMax}}`, "y");
 
@@ -37,6 +41,7 @@ const plainRun = new RegExp(`[ !#-[\\]-\\uffff]{0,${stepLength - copiedLengthMax
 function plainEnd(text: string, start: number): number {
 	for (let end = start; end < start + copiedLengthMax; end++) {
 		const code = text.charCodeAt(end);
+		// The negated comparison also stops at the end of the text, where `code` is NaN.
 		if (code === quote || code === backslash || !(code >= 0x20)) return end;
 	}
 
@@ -45,7 +50,7 @@ function plainEnd(text: string, start: number): number {
 	return plainRun.lastIndex;
 }
 
-/** Reads the string at the position in pieces. */
+/** Reads the string at the position in pieces of about `stepLength` characters, and pauses between them. */
 export function* readLongString(reader: Position): Steps<string> {
 	const pieces: string[] = [];
 	for (let start = reader.at + 1; ; ) {
@@ -59,8 +64,8 @@ export function* readLongString(reader: Position): Steps<string> {
 }
 
 /**
- * Returns the position of the closing quote. If that is far away, returns an earlier position that is not inside an
- * escape.
+ * Returns where the piece of a string that begins at `start` ends: at the closing quote or, if that is more than
+ * `stepLength` away, at an earlier position that is not inside an escape.
  */
 function pieceEnd(reader: Position, start: number): number {
 	const { text } = reader;
@@ -70,9 +75,15 @@ function pieceEnd(reader: Position, start: number): number {
 		const code = text.charCodeAt(end);
 		if (Number.isNaN(code)) throw unexpectedEof();
 		if (code === quote) return end;
+
+		// Once the piece is long enough, cut it at the limit or before the next escape.
 		if (end >= limit || (code === backslash && end >= start + stepLength)) return end;
-		if (code === backslash) limit = Math.max(limit, end++ + escapeLengthMax);
-		else if (code < 0x20) {
+
+		if (code === backslash) {
+			// Move the limit beyond this escape, and skip the escaped character, which may be a quote.
+			limit = Math.max(limit, end + escapeLengthMax);
+			end++;
+		} else if (code < 0x20) {
 			reader.at = end;
 			throw unexpected(reader, "in string literal");
 		}

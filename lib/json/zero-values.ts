@@ -5,7 +5,10 @@ export function isZero(value: unknown): boolean {
 	return typeof value === "object" && Object.keys(value).length === 0;
 }
 
-/** Controls whether zero fields are also removed from the elements of lists. */
+/**
+ * Controls what happens to the elements of lists: `changed` removes their zero fields too, and `unchanged` leaves them
+ * as they are.
+ */
 type ListHandling = "changed" | "unchanged";
 
 /** Removes zero-valued fields at every level. The content of a `Config` field is user-defined and stays unchanged. */

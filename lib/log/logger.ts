@@ -5,9 +5,10 @@ export const logLevels = ["trace", "debug", "info", "warn", "error"] as const;
 export type LogLevel = (typeof logLevels)[number];
 
 /**
- * `text`: Consul's log lines. `json`: Consul's objects with `@level`, `@message`, `@module` and `@timestamp`. `ecs`:
- * objects with the field names of the Elastic Common Schema, plus `level` for Loki, so that both systems read them
- * without parsing rules.
+ * - `text`: lines in Consul's format.
+ * - `json`: objects in Consul's format, with `@level`, `@message`, `@module` and `@timestamp`.
+ * - `ecs`: objects with the field names of the Elastic Common Schema, plus `level` for Loki, so that both systems can
+ *   read them without parsing rules.
  */
 export const logFormats = ["text", "json", "ecs"] as const;
 export type LogFormat = (typeof logFormats)[number];
@@ -27,20 +28,23 @@ export interface Logger {
 	info(message: string, fields?: Fields): void;
 	warn(message: string, fields?: Fields): void;
 	error(message: string, fields?: Fields): void;
-	/** Returns a logger whose lines contain the name `module` (`agent.http`). */
+	/** Returns a logger whose lines carry the given module name, such as `agent.http`. */
 	named(module: string): Logger;
 	/**
-	 * Passes every line of at least `level` to `write` as well, regardless of the configured level, until the returned
-	 * function is called (which is safe to do several times). This applies to all loggers with the same root. Absent on
-	 * loggers that write no lines.
+	 * Subscribes to the log: `write` receives every line of at least `options.level`, regardless of the configured level.
+	 * This covers all loggers that descend from the same `createLogger` call. Returns a function that unsubscribes, and
+	 * that is safe to call several times. Absent on loggers that write no lines.
 	 */
 	tap?(options: LineOptions, write: (line: string) => void): () => void;
 	/**
-	 * Returns whether lines of `level` are currently written anywhere, so that callers can avoid expensive messages.
-	 * Absent on loggers that write no lines.
+	 * Returns whether lines of `level` currently go anywhere (to the log or to a tap), so that callers can skip building
+	 * expensive messages. Absent on loggers that write no lines.
 	 */
 	isRead?(level: LogLevel): boolean;
-	/** Sets the level of all loggers with the same root, with optional overrides for individual modules. */
+	/**
+	 * Sets the level of all loggers that descend from the same `createLogger` call, with optional overrides for
+	 * individual modules.
+	 */
 	setLevel(level: LogLevel, ofModules?: ModuleLevels): void;
 	/** Returns the current levels. Absent on loggers that write no lines. */
 	levels?(): { readonly level: LogLevel; readonly ofModules: ModuleLevels };
@@ -61,7 +65,9 @@ export function parseLogLevel(text: string): LogLevel | undefined {
 	return logLevels.find((level) => level === lower);
 }
 
-/** Parses a log format, ignoring case. Fails with `LOG_FORMAT_UNKNOWN`, which names the `option`. */
+/**
+ * Parses a log format, ignoring case. Fails with `LOG_FORMAT_UNKNOWN`, whose message begins with the name in `option`.
+ */
 export function parseLogFormat(text: string, option: string): LogFormat {
 	const format = logFormats.find((each) => each === text.trim().toLowerCase());
 	if (format !== undefined) return format;
@@ -88,6 +94,7 @@ export function createLogger(options: {
 	const taps = new Set<LineOptions & { readonly write: (line: string) => void }>();
 
 	const createModuleLogger = (module: string): Logger => {
+		// Cache this module's level until `setLevel` replaces `levels`. A rank is a level's index in `logLevels`.
 		let cachedLevels: typeof levels | undefined;
 		let lowestWrittenRank = 0;
 		const isWritten = (rank: number) => {
@@ -104,9 +111,10 @@ export function createLogger(options: {
 			if (!isEnabled && taps.size === 0) return;
 
 			const time = new Date(options.clock.nowMs()).toISOString();
-			const line = (format: LogFormat) => formatters[format](time, level, module, message, fields);
-			if (isEnabled) options.write(line(options.format ?? "text"));
-			for (const tap of taps) if (rank >= logLevels.indexOf(tap.level)) tap.write(line(tap.json ? "json" : "text"));
+			const formatLine = (format: LogFormat) => formatters[format](time, level, module, message, fields);
+			if (isEnabled) options.write(formatLine(options.format ?? "text"));
+			for (const tap of taps)
+				if (rank >= logLevels.indexOf(tap.level)) tap.write(formatLine(tap.json ? "json" : "text"));
 		};
 
 		return {
@@ -137,7 +145,9 @@ export function createLogger(options: {
 	return createModuleLogger(options.module ?? "");
 }
 
-/** Returns the level of the most specific entry that covers the module. */
+/**
+ * Returns the override for a module, or else for its closest parent: `agent.raft.log`, then `agent.raft`, then `agent`.
+ */
 function findModuleLevel(module: string, ofModules: ModuleLevels): LogLevel | undefined {
 	if (ofModules.size === 0) return undefined;
 	for (let name = module; name !== ""; name = name.slice(0, Math.max(0, name.lastIndexOf(".")))) {

@@ -1,6 +1,6 @@
 /**
- * Returns the name of a rotated log file, such as `disco-1690000000000000000.log`. The number is the time in
- * nanoseconds.
+ * Returns the name of a rotated log file, such as `disco-1690000000000000000.log`. The number looks like a time in
+ * nanoseconds: it is `nowMs` followed by `count` as six digits, which keeps files from the same millisecond apart.
  */
 export function rotatedFileName(stem: string, extension: string, nowMs: number, count: number): string {
 	return `${stem}-${nowMs}${String(count).padStart(6, "0")}${extension}`;

@@ -33,6 +33,7 @@ const severities: Readonly<Record<string, number>> = { ERROR: 3, WARN: 4, INFO: 
  */
 const waitingBytesMax = 1024 * 1024;
 
+/** Returns a facility's number, or throws `CONFIG_INVALID`. `key` is the configuration key to name in the error. */
 function facilityNumber(facility: string, key: string): number {
 	const number = facilities[facility.toUpperCase()];
 	if (number !== undefined) return number;
@@ -45,16 +46,18 @@ export interface SyslogConfig {
 }
 
 /**
- * Returns the settings of a tool's `syslog` block, or undefined if syslog is off. Setting a facility or a name turns it
- * on. Error: `CONFIG_INVALID`.
+ * Returns the settings of a tool's `syslog` block, or undefined if syslog is off. Unless `enabled` is set, specifying a
+ * facility or a name turns syslog on. Fails with `CONFIG_INVALID`.
  */
 export function syslogConfig(
 	block: { readonly enabled?: boolean; readonly facility?: string; readonly name?: string } | undefined,
 	program: string,
 ): SyslogConfig | undefined {
-	if (!(block?.enabled ?? Boolean(block?.facility || block?.name))) return undefined;
+	const isEnabled = block?.enabled ?? Boolean(block?.facility || block?.name);
+	if (!isEnabled) return undefined;
 
 	const facility = block?.facility || "LOCAL0";
+	// This call only validates the facility.
 	facilityNumber(facility, "syslog.facility");
 	return { facility, name: block?.name || program };
 }
@@ -66,8 +69,8 @@ export interface Syslog {
 
 /**
  * Writes log lines to the machine's syslog. Node cannot write to syslog's datagram socket, so all lines are piped
- * through a single `logger` process. Fails with `CONFIG_INVALID` for an unknown facility. Later problems are reported
- * once to `onProblem`.
+ * through a single `logger` process. Fails with `CONFIG_INVALID` for an unknown facility. If that process fails later,
+ * `onProblem` is called once, and all following lines are dropped.
  */
 export function openSyslog(facility: string, onProblem: (text: string) => void, name = "disco"): Syslog {
 	const number = facilityNumber(facility, "syslog_facility");
@@ -89,7 +92,10 @@ export function openSyslog(facility: string, onProblem: (text: string) => void, 
 	return {
 		write(line) {
 			if (isStopped || child.stdin.writableLength > waitingBytesMax) return;
-			child.stdin.write(`<${number * 8 + parseSeverity(line)}>${line}`);
+
+			// `logger --prio-prefix` reads each line's priority from this prefix (RFC 5424, section 6.2.1).
+			const priority = number * 8 + parseSeverity(line);
+			child.stdin.write(`<${priority}>${line}`);
 		},
 		close() {
 			isStopped = true;
@@ -98,8 +104,9 @@ export function openSyslog(facility: string, onProblem: (text: string) => void, 
 	};
 }
 
-/** Returns the severity of a line in any log format. */
+/** Returns the syslog severity of a line in any log format. A line without a recognizable level counts as INFO. */
 function parseSeverity(line: string): number {
-	const level = /^\S+ \[([A-Z]+)\]|"@?level":"([a-z]+)"/.exec(line);
-	return severities[(level?.[1] ?? level?.[2] ?? "info").toUpperCase()] ?? 6;
+	const match = /^\S+ \[([A-Z]+)\]|"@?level":"([a-z]+)"/.exec(line);
+	const level = match?.[1] ?? match?.[2] ?? "info";
+	return severities[level.toUpperCase()] ?? 6;
 }

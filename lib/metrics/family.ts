@@ -4,11 +4,11 @@ export type Labels = Readonly<Record<string, string>>;
 /** Describes a metric. Each program has a table of these, from which docs/reference/metrics.md is generated. */
 export interface MetricDescription {
 	/**
-	 * A counter only grows. A summary reports quantiles of the most recent values. A histogram counts values in fixed
-	 * buckets, so that the values of several programs can be added up.
+	 * A counter only grows, while a gauge can go up and down. A summary reports quantiles of the most recent values. A
+	 * histogram counts values in fixed buckets, so that the values of several programs can be added up.
 	 */
 	readonly type: "counter" | "gauge" | "summary" | "histogram";
-	/** Absent if the metric counts things or is a state. */
+	/** Absent if the metric has no unit, because it counts things or indicates a state. */
 	readonly unit?: "seconds" | "milliseconds" | "bytes";
 	/** One sentence for the programs that read the metrics, and for docs/reference/metrics.md. */
 	readonly help: string;
@@ -23,7 +23,10 @@ export interface Distribution {
 	readonly sum: number;
 	/** The newest values, oldest first. */
 	readonly recent: readonly number[];
-	/** The number of values up to each of `histogramLimits`, in the same order. Present only for a histogram. */
+	/**
+	 * For each of `histogramLimits`, the number of values that are less than or equal to it. Present only for a
+	 * histogram.
+	 */
 	readonly buckets?: readonly number[];
 }
 

@@ -15,7 +15,7 @@ const seriesMax = 2_000;
 /** Number of recent samples of a series from which quantiles are computed. */
 const recentMax = 512;
 
-/** Statistics for one interval, or since the start. */
+/** The statistics of one series, either for one interval or since the program started. */
 export interface Aggregate {
 	readonly name: string;
 	readonly labels: Labels;
@@ -41,7 +41,7 @@ export interface MetricsReport {
 	readonly gauges: readonly Gauge[];
 	readonly counters: readonly Aggregate[];
 	readonly samples: readonly Aggregate[];
-	/** The same statistics since the start, with the newest sample values, oldest first. */
+	/** The same statistics since the program started. Samples also include their most recent values, oldest first. */
 	readonly totals: {
 		readonly counters: readonly Aggregate[];
 		readonly samples: readonly (Aggregate & {
@@ -58,7 +58,10 @@ export interface Metrics<Name extends string = string> {
 	count(name: Name, by?: number, labels?: Labels): void;
 	/** Records one measured value, in the unit that the metric's description specifies (default: milliseconds). */
 	sample(name: Name, value: number, labels?: Labels): void;
-	/** Like `sample`, for code that runs often: the series is looked up only once. */
+	/**
+	 * Returns a function that works like `sample`. Use it in code that runs often, because the series is looked up only
+	 * once.
+	 */
 	sampler(name: Name, labels?: Labels): (value: number) => void;
 	/**
 	 * Registers a function that returns the current value each time the metrics are read. Values that are not finite are
@@ -84,19 +87,24 @@ class Accumulator {
 	}
 }
 
+/** The recorded values of one metric with one set of labels. */
 interface Series {
 	readonly kind: "counter" | "sample";
 	readonly name: string;
 	readonly labels: Labels;
 	readonly total: Accumulator;
-	/** Number of the interval that `current` belongs to. */
+	/** The index of the interval that `current` belongs to, counted from the Unix epoch. */
 	interval: number;
 	current: Accumulator;
-	/** The statistics of the previous interval; undefined unless it came directly before the current one. */
+	/** The statistics of the interval just before `current`; undefined if the series was not touched in that interval. */
 	previous: Accumulator | undefined;
+	/** A ring buffer of the latest samples, and the position in it that the next sample overwrites. */
 	readonly recent: number[];
 	nextRecent: number;
-	/** The number of values up to each limit. Present only for a histogram. */
+	/**
+	 * For each of `histogramLimits`, the number of values that are less than or equal to it. Present only for a
+	 * histogram.
+	 */
 	readonly buckets: number[] | undefined;
 }
 
@@ -231,13 +239,13 @@ export function reportToFamilies(report: MetricsReport, prefix: string): readonl
 	const families = new Map<string, { readonly path: string; description: MetricDescription; points: MetricPoint[] }>();
 	const add = (name: string, type: MetricDescription["type"], point: MetricPoint) => {
 		const full = prometheusName(prefix, name);
-		const known = families.get(full) ?? {
+		const family = families.get(full) ?? {
 			description: report.table[name] ?? { type, help: full },
 			path: name.startsWith("disco_") ? name : `${prefix}.${name}`,
 			points: [],
 		};
-		families.set(full, known);
-		known.points.push(point);
+		families.set(full, family);
+		family.points.push(point);
 	};
 
 	for (const { name, labels, value } of report.gauges) add(name, "gauge", { labels, value });
@@ -248,8 +256,8 @@ export function reportToFamilies(report: MetricsReport, prefix: string): readonl
 }
 
 /**
- * Returns a zero for each counter and summary in a report's table that has no value yet. Prometheus needs two values to
- * compute a rate, so an alert would miss the first event if the counter only appeared with it.
+ * Returns a family with the value zero for each counter and summary in a report's table that has not been recorded yet.
+ * Prometheus needs two values to compute a rate, so without the initial zero, an alert would miss the first event.
  */
 export function unusedFamilies({ table, gauges, totals }: MetricsReport, prefix: string): readonly MetricFamily[] {
 	const used = new Set([...gauges, ...totals.counters, ...totals.samples].map(({ name }) => name));

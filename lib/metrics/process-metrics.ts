@@ -21,12 +21,15 @@ export function processReadings(): Readings<typeof processMetrics> {
 	};
 }
 
+/**
+ * Counts the process's open files. Returns an empty list of points, which omits the metric, if they cannot be counted.
+ */
 function openFiles(): number | readonly [] {
 	try {
 		// The list includes the directory itself, which is open while it is read.
 		return readdirSync("/proc/self/fd").length - 1;
 	} catch {
-		// Other systems have no such directory.
+		// Only Linux has this directory.
 		return [];
 	}
 }

@@ -5,8 +5,8 @@ import { errorMessage } from "../errors.ts";
 import type { Logger } from "../log/index.ts";
 import type { MetricFamily } from "./family.ts";
 
-// The programs in disco-edge pass their metrics to its main process through Unix sockets, which need no token, no
-// leader and no open port.
+// The programs inside the disco-edge image pass their metrics to its main process through Unix sockets, because those
+// need no token, no leader and no open port.
 
 const timeoutMs = 4_000;
 const charactersMax = 32 * 1024 * 1024;
@@ -17,8 +17,8 @@ export function metricsSocket(prefix: string, program: string): string {
 }
 
 /**
- * Sends the metrics as JSON on each connection, and returns a function that stops the server. The program keeps running
- * if the socket fails.
+ * Listens on a Unix socket, and sends the metrics as JSON to each client that connects. Returns a function that stops
+ * the server. Errors are only logged, so that the program keeps running.
  */
 export async function serveMetricsOnSocket(
 	path: string,
@@ -48,6 +48,7 @@ export async function serveMetricsOnSocket(
 	return () => void server.close();
 }
 
+/** Reads a program's metrics from the socket that `serveMetricsOnSocket` listens on. */
 export async function readMetrics(path: string): Promise<readonly MetricFamily[]> {
 	const socket = connect({ path, signal: AbortSignal.timeout(timeoutMs) }).setEncoding("utf8");
 	let text = "";
@@ -56,6 +57,6 @@ export async function readMetrics(path: string): Promise<readonly MetricFamily[]
 		if (text.length > charactersMax) throw new Error("the metrics are larger than 32 MiB");
 	}
 
-	// JSON has no NaN, so it arrives as null.
+	// JSON has no NaN, so it arrives as null and is converted back here.
 	return JSON.parse(text, (_key, value: unknown) => value ?? Number.NaN) as MetricFamily[];
 }

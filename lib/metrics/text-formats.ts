@@ -25,12 +25,13 @@ export function formatMetrics(families: readonly MetricFamily[], format: TextFor
 	const blocks = [...families]
 		.sort((a, b) => (a.name < b.name ? -1 : 1))
 		.map((family) => {
-			const base = isOpenMetrics && family.type === "counter" ? family.name.replace(/_total$/, "") : family.name;
-			const sample = isOpenMetrics && family.type === "counter" ? `${base}_total` : base;
-			const unit =
-				isOpenMetrics && family.unit !== undefined && base.endsWith(`_${family.unit}`)
-					? `# UNIT ${base} ${family.unit}\n`
-					: "";
+			const needsTotalSuffix = isOpenMetrics && family.type === "counter";
+			const base = needsTotalSuffix ? family.name.replace(/_total$/, "") : family.name;
+			const sample = needsTotalSuffix ? `${base}_total` : base;
+
+			// OpenMetrics allows a UNIT line only if the name ends with the unit.
+			const declaresUnit = isOpenMetrics && family.unit !== undefined && base.endsWith(`_${family.unit}`);
+			const unit = declaresUnit ? `# UNIT ${base} ${family.unit}\n` : "";
 
 			const lines = family.points.flatMap((point) => pointLines(sample, point));
 			const help = family.help.replace(/[\\\n]/g, escapeCharacter);

@@ -3,41 +3,49 @@ import { invalid, Reader } from "./reader.ts";
 import { setMember } from "./set-member.ts";
 import { Writer } from "./writer.ts";
 
-/** Writes and reads values of one type. Reading nil returns `zero`, the value of a missing field in a struct. */
+/**
+ * Writes and reads values of one type as msgpack. `zero` is the type's zero value in Go: the result of reading nil, and
+ * the value of a field that is missing from a struct.
+ */
 export interface Codec<T> {
 	readonly zero: T;
 	write(writer: Writer, value: T): void;
 	read(reader: Reader): T;
 	/** Returns whether a struct field with this value is omitted. */
 	omits?(value: T): boolean;
-	/** Present if values can be long, as lists and structs that contain a list can. */
+	/**
+	 * Present if values can be large enough to need writing in parts. That applies to lists, and to structs that contain
+	 * one.
+	 */
 	readonly long?: LongValues<T>;
 }
 
+/** Writes large values in parts, so that encoding them does not block the event loop. */
 export interface LongValues<T> {
-	/** Returns whether this value is slow to write. */
+	/** Returns whether this value is large enough to be written in parts. */
 	is(value: T): boolean;
-	/** Works like `write`, but pauses so that the caller can take the bytes from the writer. */
+	/** Works like `Codec.write`, but pauses regularly, so that the caller can take the bytes from the writer. */
 	write(writer: Writer, value: T): Generator<undefined, void>;
 }
 
 /** Number of elements that are written without a pause. */
 const elementsPerPart = 64;
-/** A part of a long value is complete once it reaches this size, which takes less than a millisecond. */
+/** `encodeInParts` yields a part once it reaches this size. Writing that much takes less than a millisecond. */
 const partBytesMin = 64 * 1024;
 
 /** The type that a codec reads. */
 export type Infer<C> = C extends Codec<infer T> ? T : never;
 
-/** A writer that all calls of `encode` share; they are never nested. */
+/** All calls of `encode` share this writer to avoid allocations. That is safe because the calls are never nested. */
 const sharedWriter = new Writer(1024);
 
-/** Returns the encoded value, with `prefix` (type bytes) before it. */
+/** Returns the encoded value, preceded by the `prefix` bytes, which protocols use to indicate the type of a message. */
 export function encode<T>(codec: Codec<T>, value: T, ...prefix: readonly number[]): Uint8Array {
 	for (const byte of prefix) sharedWriter.appendByte(byte);
 	try {
 		codec.write(sharedWriter, value);
 	} catch (error) {
+		// Empty the shared writer, so that the partial value does not end up in the next call's result.
 		sharedWriter.finish();
 		throw error;
 	}
@@ -169,6 +177,9 @@ export function list<T>(element: Codec<T>, countMax = Number.POSITIVE_INFINITY):
 	});
 }
 
+/**
+ * Returns the `long` implementation for a list or map. `writeHeader` writes its length, and `writeItem` one element.
+ */
 function longList<Item>(
 	begin: (writer: Writer, count: number) => void,
 	writeItem: (writer: Writer, item: Item) => void,
@@ -186,7 +197,7 @@ function longList<Item>(
 	};
 }
 
-/** A map with string keys as a list of its members, or null for Go's nil map. */
+/** Returns a codec for a map with string keys, represented as a list of key-value pairs, or null for Go's nil map. */
 export function membersOf<T>(element: Codec<T>): Codec<readonly (readonly [string, T])[] | null> {
 	const codec: Codec<readonly (readonly [string, T])[] | null> = {
 		zero: null,
@@ -226,7 +237,10 @@ export function membersOf<T>(element: Codec<T>): Codec<readonly (readonly [strin
 	});
 }
 
-/** A map with string keys, or null for Go's nil map. It is written in the map's order. */
+/**
+ * Returns a codec for a map with string keys, represented as a `Map`, or null for Go's nil map. Entries are written in
+ * insertion order.
+ */
 export function mapOf<T>(element: Codec<T>): Codec<ReadonlyMap<string, T> | null> {
 	const members = membersOf(element);
 	const codec: Codec<ReadonlyMap<string, T> | null> = {
@@ -247,7 +261,7 @@ export function mapOf<T>(element: Codec<T>): Codec<ReadonlyMap<string, T> | null
 	});
 }
 
-/** Like `mapOf`, but as an object. */
+/** Like `mapOf`, but the map is represented as a plain object. */
 export function recordOf<T>(element: Codec<T>): Codec<Readonly<Record<string, T>> | null> {
 	const entries = membersOf(element);
 	const codec: Codec<Readonly<Record<string, T>> | null> = {
@@ -268,7 +282,7 @@ export function recordOf<T>(element: Codec<T>): Codec<Readonly<Record<string, T>
 	});
 }
 
-/** A Go pointer: nil or the value. */
+/** Returns a codec for a Go pointer, which is either nil (null) or a value. */
 export function nullable<T>(element: Codec<T>): Codec<T | null> {
 	const codec: Codec<T | null> = {
 		zero: null,

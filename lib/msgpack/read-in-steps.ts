@@ -2,9 +2,16 @@ import type { Steps } from "../async/steps.ts";
 import { errorCode } from "../errors.ts";
 import type { Reader } from "./reader.ts";
 
-/** Reading a list or map pauses after this many bytes. A longer element also pauses internally. */
+/**
+ * Reading a large message must not block the event loop. So each codec's `read` can have a stepwise version, a
+ * generator that pauses regularly, which `withSteps` registers and `readInSteps` runs.
+ *
+ * Reading a list or map pauses after this many bytes. A longer element also pauses internally.
+ */
 const stepBytes = 8 * 1024;
-/** Limits the number of elements too, because a one-byte element can become a record with many fields. */
+/**
+ * Reading also pauses after this many elements, because a one-byte element can expand into a record with many fields.
+ */
 const elementsPerStep = 1024;
 
 export interface Readable<Value> {
@@ -12,8 +19,8 @@ export interface Readable<Value> {
 }
 
 /**
- * This map is keyed by `read` function, so that a codec that copies another and replaces `read` does not inherit the
- * original's steps.
+ * The stepwise version of each `read` function. The key is the function and not its codec, so that a copy of a codec
+ * with a different `read` does not inherit the original's stepwise version.
  */
 const stepsByRead = new WeakMap<object, (reader: Reader) => Steps<unknown>>();
 
@@ -29,11 +36,14 @@ export function withSteps<Value, Codec extends Readable<Value>>(
 /** Reads a value, with pauses between the elements of its lists and maps. */
 export function* readInSteps<Value>(codec: Readable<Value>, reader: Reader): Steps<Value> {
 	const read = stepsByRead.get(codec.read);
-	// `withSteps` has checked that both functions return the same type.
+	// The cast is safe, because the signature of `withSteps` makes both functions return the same type.
 	return read === undefined ? codec.read(reader) : ((yield* read(reader)) as Value);
 }
 
-/** Returns a `read` function that converts the values of another codec. It keeps that codec's steps. */
+/**
+ * Returns a `read` function that reads a value with `codec` and then converts it. It supports reading in steps if
+ * `codec` does.
+ */
 export function readConverted<Read, Value>(
 	codec: Readable<Read>,
 	convert: (read: Read) => Value,
@@ -44,8 +54,8 @@ export function readConverted<Read, Value>(
 }
 
 /**
- * Returns a `read` function with a fast path: it recognizes the most common value by its bytes, and leaves all others
- * to `read`.
+ * Returns a `read` function with a fast path: if the next bytes equal `common.encoded`, it returns `common.value`
+ * without decoding them. Anything else is left to `read`.
  */
 export function readWithFastPath<Value>(
 	usual: { readonly encoded: Uint8Array; readonly value: Value },
@@ -68,9 +78,9 @@ export function memberReader<Value>(element: Readable<Value>): Readable<readonly
 }
 
 /**
- * Reads `count` elements with pauses, and passes them to `add`. Steps add overhead, so each element is first read
- * without them, from a reader with a short window. Only an element that does not fit into the window is read again in
- * steps.
+ * Reads `count` elements with pauses, and passes them to `add`. Generators are slow, so each element is first read with
+ * the plain `read`, from a reader that sees only the next few kilobytes. Only an element that does not fit into that
+ * window is read again in steps.
  */
 export function* readElements<Value>(
 	reader: Reader,
@@ -78,10 +88,14 @@ export function* readElements<Value>(
 	element: Readable<Value>,
 	add: (value: Value) => unknown,
 ): Steps<void> {
-	for (let left = count; left > 0; ) {
-		const read = readShortElements(reader, Math.min(left, elementsPerStep), element, add);
-		if (read === 0) add(yield* readInSteps(element, reader));
-		left -= read || 1;
+	for (let remaining = count; remaining > 0; ) {
+		const shortCount = readShortElements(reader, Math.min(remaining, elementsPerStep), element, add);
+		if (shortCount === 0) {
+			add(yield* readInSteps(element, reader));
+			remaining--;
+		} else {
+			remaining -= shortCount;
+		}
 		yield;
 	}
 }
@@ -106,6 +120,8 @@ function readShortElements<Value>(
 			reader.follow(windowed);
 		}
 	} catch (error) {
+		// An element that extends beyond the window looks truncated. `reader` is still at its start, so it can be read
+		// again.
 		if (errorCode(error) !== "MSGPACK_TRUNCATED") throw error;
 	}
 

@@ -5,13 +5,22 @@ const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 /** Maximum nesting of arrays and maps; deeper values are malformed. */
 export const nestingMax = 32;
+/** The number of values that `skipInSteps` skips between two pauses. */
 const skippedPerStep = 8192;
 
 /**
  * Reads msgpack values from a buffer, in order. It accepts every form that Consul's decoders accept: integers of any
- * width that fits, strings and bytes as raw, str8 or bin, and nil as the zero value.
+ * width that fits, strings and bytes as raw, str8 or bin, and nil as the zero value. Lengths are checked against the
+ * rest of the buffer before memory is allocated.
  *
- * Lengths are checked against the rest of the buffer before memory is allocated.
+ * The first byte of a value (`first` below) determines its type:
+ * - 0x00-0x7f, 0xe0-0xff: a small integer
+ * - 0x80-0x8f, 0xde-0xdf: a map
+ * - 0x90-0x9f, 0xdc-0xdd: an array
+ * - 0xa0-0xbf, 0xd9-0xdb: raw (a string); 0xc4-0xc6: bin
+ * - 0xc0: nil; 0xc1: invalid; 0xc2, 0xc3: false, true
+ * - 0xc7-0xc9, 0xd4-0xd8: an extension
+ * - 0xca-0xcb: a float; 0xcc-0xcf: an unsigned integer; 0xd0-0xd3: a signed integer
  */
 export class Reader {
 	readonly #bytes: Uint8Array;
@@ -58,7 +67,7 @@ export class Reader {
 		return true;
 	}
 
-	/** Reads a byte that is not part of a value. */
+	/** Reads a single byte that is not msgpack, such as the type byte before a message. */
 	byte(): number {
 		return this.#take8();
 	}
@@ -101,6 +110,7 @@ export class Reader {
 		const length = this.#rawLength("text");
 		const start = this.#advance(length);
 
+		// For short ASCII strings, a loop is faster than the TextDecoder.
 		if (length < 40) {
 			let text = "";
 			for (let at = start; at < start + length; at++) {
@@ -157,10 +167,14 @@ export class Reader {
 		this.#skipSome([1], Number.POSITIVE_INFINITY);
 	}
 
-	/** Works like `skip`, in steps. */
+	/** Works like `skip`, but can pause. */
 	*skipInSteps(): Steps<void> {
 		const open = [1];
-		for (this.#skipSome(open, skippedPerStep); open.length > 0; this.#skipSome(open, skippedPerStep)) yield;
+		this.#skipSome(open, skippedPerStep);
+		while (open.length > 0) {
+			yield;
+			this.#skipSome(open, skippedPerStep);
+		}
 	}
 
 	/**
@@ -184,11 +198,14 @@ export class Reader {
 		}
 	}
 
-	/** Skips a scalar or a header, and returns the number of values that the header announces. */
+	/**
+	 * Skips a scalar, or the header of an array or map. Returns the number of nested values that follow (keys included).
+	 */
 	#skipOne(): number {
 		const first = this.#peek();
 		if (startsMap(first)) return 2 * (this.map() ?? 0);
 		if (startsArray(first)) return this.array() ?? 0;
+
 		if (isRaw(first)) this.#advance(this.#rawLength("text"));
 		else if (first >= 0xc7 && first <= 0xc9) this.#skipExtension(first);
 		else this.#advance(scalarSizes[first] ?? 1);
@@ -196,6 +213,7 @@ export class Reader {
 		return 0;
 	}
 
+	/** Skips an extension: the first byte, a length of 1, 2 or 4 bytes, a type byte, and the data. */
 	#skipExtension(first: number): void {
 		this.#advance(1);
 		const width = 1 << (first - 0xc7);
@@ -238,6 +256,9 @@ export class Reader {
 		}
 	}
 
+	/**
+	 * Reads the header of a string or bytes, and returns their length. `expected` names the type for the error message.
+	 */
 	#rawLength(expected: string): number {
 		const first = this.#take8();
 		if ((first & 0xe0) === 0xa0) return first & 0x1f;
@@ -274,7 +295,10 @@ export class Reader {
 	}
 }
 
-/** The sizes of fixed-size scalars, by their first byte; all other scalars take one byte. 0xd4 to 0xd8 are fixext. */
+/**
+ * The sizes of fixed-size scalars, including their first byte, which is the key (in decimal). 202 to 211 are floats and
+ * integers, and 212 to 216 are fixed-size extensions. All other scalars take one byte.
+ */
 const scalarSizes: Readonly<Record<number, number>> = {
 	202: 5,
 	203: 9,

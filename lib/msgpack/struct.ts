@@ -15,9 +15,9 @@ export interface StructField {
 type StructValue<Fields> = { readonly [Name in keyof Fields]: Fields[Name] extends Codec<infer T> ? T : never };
 
 /**
- * Returns the codec of a struct, which is written as a map with sorted keys. List the fields in the order of Consul's
- * declaration, because a struct can also arrive as an array in that order. Unknown fields are ignored, and missing ones
- * get their zero value.
+ * Returns the codec of a struct, which is written as a map with sorted keys. List the fields in the order in which
+ * Consul's Go struct declares them, because a struct can also arrive as an array in that order. Unknown fields are
+ * ignored, and missing ones get their zero value.
  */
 export function struct<Fields extends { readonly [name: string]: Codec<unknown> }>(
 	fields: Fields,
@@ -32,7 +32,9 @@ export function struct<Fields extends { readonly [name: string]: Codec<unknown> 
 export function mappedStruct<T>(declared: readonly StructField[]): Codec<T> {
 	const sorted = [...declared].sort((a, b) => (a.name < b.name ? -1 : 1));
 	const byName = new Map(declared.map((field) => [field.name, field]));
-	// Peers write the fields in this order, so their names can be compared as bytes without decoding them.
+
+	// Peers normally write the fields in sorted order too, so `read` can recognize each name by comparing bytes, without
+	// decoding it.
 	const expected: readonly ExpectedField[] = sorted.map((field) => ({ field, name: encode(string, field.name) }));
 	const mayOmit = sorted.some((field) => field.codec.omits !== undefined);
 	const zero = Object.freeze(buildZeroValue(declared));
@@ -86,10 +88,14 @@ export function mappedStruct<T>(declared: readonly StructField[]): Codec<T> {
 				for (let at = 0; at < count; at++) readField(reader, value, declared[at]);
 			} else {
 				const count = reader.map() ?? 0;
+
+				// Match the names against `expected` in order, skipping omitted fields. Once that list is exhausted, because of
+				// an unknown name or a different order, decode the remaining names and look them up.
 				let next = 0;
 				for (let at = 0; at < count; at++) {
 					while (next < expected.length && !reader.takeBytes((expected[next] as ExpectedField).name)) next++;
-					readField(reader, value, expected[next++]?.field ?? byName.get(reader.string()));
+					const field = expected[next++]?.field ?? byName.get(reader.string());
+					readField(reader, value, field);
 				}
 			}
 			return value as T;
@@ -105,6 +111,9 @@ export function mappedStruct<T>(declared: readonly StructField[]): Codec<T> {
 			const field = isList ? declared[at] : byName.get(reader.string());
 			if (field === undefined) yield* reader.skipInSteps();
 			else store(value, field, reader.takeNil() ? field.codec.zero : yield* readInSteps(field.codec, reader));
+
+			// Only a message with many unknown or repeated fields gets this far. Pause, because it may have any number of
+			// them.
 			if (at > declared.length) yield;
 		}
 		return value as T;

@@ -4,8 +4,9 @@ import { DiscoError } from "../errors.ts";
 const epochSeconds = 62_135_596_800n;
 
 /**
- * Encodes a time as Consul does inside a raw value: version 1, seconds since the year 1, nanoseconds, and the UTC
- * offset. `undefined` is Go's zero time.
+ * Encodes a time, given in nanoseconds since 1970, in Go's binary format, which Consul sends inside a raw value. The 15
+ * bytes are the version (1), the seconds since the year 1, the nanoseconds, and the zone offset (-1 means UTC).
+ * `undefined` is Go's zero time.
  */
 export function encodeTime(nanoseconds: bigint | undefined): Uint8Array {
 	const encoded = new Uint8Array(15);
@@ -14,6 +15,7 @@ export function encodeTime(nanoseconds: bigint | undefined): Uint8Array {
 	view.setInt16(13, -1);
 	if (nanoseconds === undefined) return encoded;
 
+	// The double modulo keeps the remainder positive for times before 1970.
 	const subsecond = ((nanoseconds % 1_000_000_000n) + 1_000_000_000n) % 1_000_000_000n;
 	view.setBigInt64(1, (nanoseconds - subsecond) / 1_000_000_000n + epochSeconds);
 	view.setUint32(9, Number(subsecond));

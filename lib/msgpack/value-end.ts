@@ -1,8 +1,9 @@
 import { invalid, nestingMax, truncated } from "./reader.ts";
 
 /**
- * The size of a value's header, including its first byte, indexed by that byte; 0 if no value begins with it.
- * Fixed-size scalars consist only of their header.
+ * The size of a value's header, indexed by its first byte, which the size includes. 0 means that the byte is invalid.
+ * Fixed-size scalars consist only of their header. The list covers 0xc0 to 0xdf; `Reader` explains what each byte
+ * means.
  */
 const headSizes = Uint8Array.from({ length: 256 }, (_, first) => {
 	if (first < 0xc0 || first >= 0xe0) return 1;
@@ -12,7 +13,10 @@ const headSizes = Uint8Array.from({ length: 256 }, (_, first) => {
 	);
 });
 
-/** Finds the end of a value that arrives in pieces. Each byte is examined only once. */
+/**
+ * Finds the end of a msgpack value that arrives in pieces, without decoding it. Each call continues where the previous
+ * one stopped, so no byte is examined twice.
+ */
 export class ValueEndFinder {
 	/** Number of values that are still expected at each level of nesting. */
 	readonly #open = [1];
@@ -58,27 +62,38 @@ export class ValueEndFinder {
 
 	#countValue(first: number, children: number): void {
 		this.count++;
-		if ((first & 0xf0) !== 0x80 && first !== 0xde && first !== 0xdf) return;
+
+		const isMap = (first & 0xf0) === 0x80 || first === 0xde || first === 0xdf;
+		if (!isMap) return;
 		this.mapCount++;
 		this.membersMax = Math.max(this.membersMax, children / 2);
 	}
 }
 
-/** Returns the number of bytes that follow the header and belong to the value. */
+/**
+ * Returns the number of data bytes that follow the header of a string, bin or extension. It is 0 for all other types.
+ */
 function payloadSize(bytes: Uint8Array, at: number, first: number): number {
+	// A short string has its length in the first byte.
 	if (first >= 0xa0 && first < 0xc0) return first & 0x1f;
 	if (first < 0xc4 || first >= 0xdc) return 0;
+
+	// The other types have a length of 1, 2 or 4 bytes: bin, extensions (which add a type byte), and longer strings.
 	if (first <= 0xc6) return readUnsigned(bytes, at + 1, 1 << (first - 0xc4));
 	if (first <= 0xc9) return 1 + readUnsigned(bytes, at + 1, 1 << (first - 0xc7));
 	return first >= 0xd9 ? readUnsigned(bytes, at + 1, 1 << (first - 0xd9)) : 0;
 }
 
-/** Returns the number of values inside the value. */
+/** Returns the number of values that are nested directly in an array or map, counting both keys and values of a map. */
 function countChildren(bytes: Uint8Array, at: number, first: number): number {
 	if (first < 0x80 || first >= 0xe0) return 0;
+
+	// Short maps (0x80-0x8f) and arrays (0x90-0x9f) have their length in the first byte.
 	if (first < 0x90) return 2 * (first & 0x0f);
 	if (first < 0xa0) return first & 0x0f;
 	if (first < 0xdc) return 0;
+
+	// Arrays (0xdc, 0xdd) and maps (0xde, 0xdf) with a length of 2 or 4 bytes remain.
 	const count = readUnsigned(bytes, at + 1, (first & 1) === 0 ? 2 : 4);
 	return first >= 0xde ? 2 * count : count;
 }

@@ -4,7 +4,10 @@ import { invalid, nestingMax, type Reader, startsArray, startsMap } from "./read
 import { setMember } from "./set-member.ts";
 import type { Writer } from "./writer.ts";
 
-/** A value of unknown type. Raw values are bytes, because only the caller knows whether they are text. */
+/**
+ * A decoded value of unknown type. msgpack's "raw" values are read as bytes, because only the caller knows whether they
+ * are text.
+ */
 export type Value =
 	| null
 	| boolean
@@ -50,7 +53,10 @@ export interface ValueShape {
 	finish?(map: Members): Members;
 }
 
-/** Returns a `read` function for values of any type, which also works in steps. */
+/**
+ * Returns a `read` function for values of any type, which also works in steps. It is a chain of readers, one for each
+ * level of nesting. The innermost one always throws, which enforces the depth limit without a counter.
+ */
 export function valueReader(shape: ValueShape): Readable<Value>["read"] {
 	let level: Readable<Value> = {
 		read(reader) {
@@ -102,7 +108,9 @@ function readScalar(reader: Reader, first: number): Value {
 	if (reader.takeNil()) return null;
 	if (first === 0xc2 || first === 0xc3) return reader.bool();
 	if (first === 0xca || first === 0xcb) return reader.float();
-	if (first < 0x80 || first >= 0xe0 || (first >= 0xcc && first <= 0xd3)) {
+
+	const isInteger = first < 0x80 || first >= 0xe0 || (first >= 0xcc && first <= 0xd3);
+	if (isInteger) {
 		const exact = reader.bigInteger();
 		const value = Number(exact);
 		return Number.isSafeInteger(value) ? value : exact;

@@ -1,7 +1,7 @@
 import { assert } from "../errors.ts";
 
 const encoder = new TextEncoder();
-/** The largest buffer that a finished writer keeps for reuse. */
+/** `finish` keeps the buffer for reuse, but shrinks it to this size if it has grown larger. */
 const keptSizeBytesMax = 64 * 1024;
 
 /** Writes msgpack values to a growing buffer. `finish` returns the bytes. */
@@ -37,8 +37,8 @@ export class Writer {
 	}
 
 	/**
-	 * Writes an integer in the shortest form: unsigned if it is 0 or more (as in codec 0.5, which every peer can read),
-	 * otherwise signed.
+	 * Writes an integer in the shortest form: unsigned if it is 0 or more, otherwise signed. This is what version 0.5 of
+	 * Go's msgpack codec does, and every peer can read it.
 	 */
 	integer(value: number | bigint): void {
 		if (typeof value === "bigint") this.#bigInteger(value);
@@ -68,7 +68,7 @@ export class Writer {
 	}
 
 	string(value: string): void {
-		// Most strings are short ASCII names and ids, so they have a fast path.
+		// Most strings are short ASCII names and IDs, so they have a fast path that avoids the TextEncoder.
 		const { length } = value;
 		if (length < 64 && isAscii(value)) {
 			if (length < 32) this.#byte(0xa0 | length);
@@ -148,6 +148,7 @@ export class Writer {
 		if (second !== undefined) this.#bytes[this.#size++] = second;
 	}
 
+	/** Writes a type byte followed by a 16-bit number. The next two methods do the same for 32 and 64 bits. */
 	#with16(first: number, value: number): void {
 		this.#reserve(3);
 		this.#view.setUint8(this.#size, first);
@@ -174,6 +175,7 @@ export class Writer {
 		this.#view = new DataView(this.#bytes.buffer);
 	}
 
+	/** Grows the buffer, if necessary, so that `count` more bytes fit. */
 	#reserve(count: number): void {
 		const wanted = this.#size + count;
 		if (wanted <= this.#bytes.length) return;

@@ -66,6 +66,7 @@ function parseIpv4(text: string): Uint8Array | undefined {
 	let value = 0;
 
 	for (let at = 0; at <= text.length; at++) {
+		// Treat the end of the text as a final dot, which completes the last part.
 		const code = at === text.length ? dotCode : text.charCodeAt(at);
 		if (code === dotCode) {
 			if (digits === 0 || value > 255 || part > 3) return undefined;
@@ -88,18 +89,19 @@ function parseIpv6(text: string): Uint8Array | undefined {
 	const halves = text.split("::");
 	if (halves.length > 2) return undefined;
 
-	const head = parseGroups(halves[0] ?? "", halves.length === 1);
-	const tail = halves.length === 2 ? parseGroups(halves[1] ?? "", true) : [];
+	const hasDoubleColon = halves.length === 2;
+	const head = parseGroups(halves[0] ?? "", { endsAddress: !hasDoubleColon });
+	const tail = hasDoubleColon ? parseGroups(halves[1] ?? "", { endsAddress: true }) : [];
 	if (head === undefined || tail === undefined) return undefined;
 
+	// "::" must stand for at least one group of two bytes. Without it, all 16 bytes must be present.
 	const missing = 16 - head.length - tail.length;
-	// "::" replaces at least one group.
-	if (halves.length === 1 ? missing !== 0 : missing < 2) return undefined;
+	if (hasDoubleColon ? missing < 2 : missing !== 0) return undefined;
 	return Uint8Array.from([...head, ...new Array<number>(missing).fill(0), ...tail]);
 }
 
 /** Parses colon-separated groups. If they end the address, the last one can be an IPv4 address. */
-function parseGroups(text: string, endsAddress: boolean): number[] | undefined {
+function parseGroups(text: string, { endsAddress }: { readonly endsAddress: boolean }): number[] | undefined {
 	if (text === "") return [];
 
 	const bytes: number[] = [];

@@ -1,6 +1,6 @@
 import { BlockList, isIP } from "node:net";
 
-/** A set of networks such as `10.0.0.0/8` and `fd00::/8`, which must already have been validated. */
+/** A set of IP networks. */
 export interface IpNetworks {
 	readonly isEmpty: boolean;
 	/**
@@ -10,6 +10,10 @@ export interface IpNetworks {
 	has(address: string): boolean;
 }
 
+/**
+ * Builds a set from networks in CIDR notation, such as `10.0.0.0/8` and `fd00::/8`. They must already have been
+ * validated.
+ */
 export function ipNetworks(texts: readonly string[]): IpNetworks {
 	const list = new BlockList();
 	const detectFamily = (address: string) => (isIP(address) === 6 ? "ipv6" : "ipv4");

@@ -4,6 +4,8 @@
 export function tryParseListenAddress(text: string): { readonly host: string; readonly port: number } | undefined {
 	const match = /^(?:(?:\[(?<v6>[^\]]+)\]|(?<host>[^:]*)):)?(?<port>\d{1,5})$/.exec(text.trim());
 	const port = Number(match?.groups?.["port"] ?? Number.NaN);
-	if (!(port <= 65_535)) return undefined;
-	return { host: match?.groups?.["v6"] || match?.groups?.["host"] || "127.0.0.1", port };
+	if (Number.isNaN(port) || port > 65_535) return undefined;
+
+	const host = match?.groups?.["v6"] || match?.groups?.["host"] || "127.0.0.1";
+	return { host, port };
 }

@@ -11,7 +11,10 @@ const notPublic = ipNetworks([
 	...["192.0.0.0/24", "192.168.0.0/16", "198.18.0.0/15", "224.0.0.0/3"],
 ]);
 
-/** Returns whether an address is reachable from the internet. The ranges reserved for documentation count as public. */
+/**
+ * Returns whether an address is reachable from the internet. For IPv6, that means the global unicast range 2000::/3.
+ * The ranges reserved for documentation count as public.
+ */
 export function isPublicAddress(address: string): boolean {
 	return isIP(address) === 4 ? !notPublic.has(address) : /^[23][\da-f]{3}:/i.test(address);
 }
@@ -24,9 +27,9 @@ export function machineAddresses(interfaces: Interfaces): readonly string[] {
 }
 
 /**
- * Returns the private IPv4 addresses (RFC 1918) in the system's order, except that those on an interface with a public
- * IPv4 address come last. On DigitalOcean, such an address is an anchor IP that no other machine can reach, and the
- * private network has its own interface.
+ * Returns the machine's private IPv4 addresses (RFC 1918) in the system's order, except that those that share an
+ * interface with a public IPv4 address come last. On DigitalOcean, such an address is an "anchor IP" that no other
+ * machine can reach, while the real private network has a separate interface.
  */
 export function privateAddresses(interfaces: Interfaces): readonly string[] {
 	const isAnchor = (address: string) =>

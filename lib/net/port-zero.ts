@@ -1,7 +1,11 @@
 import { isPublicAddress } from "./machine-addresses.ts";
 
-/** Explains why a container in a disco-edge cluster is registered with its machine's address and port 0. */
+/**
+ * Explains why a container in a disco-edge cluster is registered with its machine's address and port 0, and how to fix
+ * that. `machine` is that address, and `innerPort` is the port inside the container.
+ */
 export function portZeroAdvice(service: string, machine: string, innerPort: string): string {
+	// Suggest the machine's address only if it is a private IPv4 address. Otherwise, show a placeholder.
 	const address = isPublicAddress(machine) || machine.includes(":") ? "PRIVATE_ADDRESS" : machine;
 	return (
 		`${service} has port 0, because other machines cannot reach a container's bridge address; ` +

@@ -10,18 +10,20 @@ export function hideUrlSecrets(text: string): string {
 }
 
 /**
- * Like `hideUrlSecrets`, but for a single address with or without a scheme (`user:PASSWORD@host:80`). A password can
- * contain characters that are not allowed there in a valid URL, so everything up to the last `@` is hidden.
+ * Like `hideUrlSecrets`, but for a single address with or without a scheme (`user:PASSWORD@host:80`). If the address is
+ * not a valid URL, the password may contain characters such as `/`, so everything up to the last `@` is hidden.
  */
 export function hideAddressSecrets(address: string): string {
 	const scheme = /^[^:/?#\s]*:\/\//.exec(address)?.[0] ?? "";
 	const rest = address.slice(scheme.length);
 	const isUrl = scheme !== "" && URL.canParse(address);
 
+	// In a valid URL, the credentials end before the path, query or fragment.
+	const searchedPart = isUrl ? (rest.split(/[/?#]/, 1)[0] ?? "") : rest;
 	const userEnd = rest.indexOf(":");
-	const passwordEnd = isUrl ? (rest.split(/[/?#]/, 1)[0]?.lastIndexOf("@") ?? -1) : rest.lastIndexOf("@");
+	const passwordEnd = searchedPart.lastIndexOf("@");
+	const hasPassword = userEnd >= 0 && passwordEnd >= userEnd;
 
-	const hidden =
-		userEnd < 0 || passwordEnd < userEnd ? address : `${scheme}${rest.slice(0, userEnd)}:***${rest.slice(passwordEnd)}`;
+	const hidden = hasPassword ? `${scheme}${rest.slice(0, userEnd)}:***${rest.slice(passwordEnd)}` : address;
 	return hidden.replace(/([?&]token=)[^\s&#"'<>]+/gi, "$1<hidden>");
 }

@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { utilityVariables } from "../routes/secret-variables.ts";
 
-/** How long a program may take to look up a name in a directory service. */
+/** How long an external command such as `id` or `getent` may take. It may have to query a directory service. */
 const timeoutMs = 5_000;
 
 /** The owner and mode of a Unix socket. Absent fields keep the operating system's defaults. */
@@ -14,28 +14,24 @@ export interface SocketPermissions {
 
 /** Returns the ID of a user, given by name or ID; undefined if the user does not exist. */
 export function findUserId(nameOrId: string): number | undefined {
-	// `idPattern` also finds accounts that are not in /etc/passwd, such as those on macOS and in directory services.
+	// The `id` command also finds accounts that are not in /etc/passwd, such as those on macOS and in directory services.
 	return findId(nameOrId, "/etc/passwd", ["id", "-u", "--", nameOrId], /^(\d+)$/m);
 }
 
 /** Returns the ID of a group, given by name or ID; undefined if the group does not exist. */
 export function findGroupId(nameOrId: string): number | undefined {
-	const command =
-		process.platform === "darwin"
-			? ["dscacheutil", "-q", "group", "-a", "name", nameOrId]
-			: ["getent", "group", "--", nameOrId];
+	const isMacOs = process.platform === "darwin";
+	const command = isMacOs
+		? ["dscacheutil", "-q", "group", "-a", "name", nameOrId]
+		: ["getent", "group", "--", nameOrId];
+	const idPattern = isMacOs ? /^gid: (\d+)$/m : /^[^:]*:[^:]*:(\d+)/;
 
-	return findId(
-		nameOrId,
-		"/etc/group",
-		command,
-		process.platform === "darwin" ? /^gid: (\d+)$/m : /^[^:]*:[^:]*:(\d+)/,
-	);
+	return findId(nameOrId, "/etc/group", command, idPattern);
 }
 
 /**
- * Finds the ID of a user or group in `file`, or else by running `command`. Both account files have lines in the format
- * `NAME:PASSWORD:ID:...`.
+ * Finds the ID of a user or group in `file`, whose lines have the format `NAME:PASSWORD:ID:...`. If it is not there,
+ * runs `command`, and extracts the ID from its output with `idPattern`.
  */
 function findId(nameOrId: string, file: string, command: readonly string[], idPattern: RegExp): number | undefined {
 	if (/^\d{1,9}$/.test(nameOrId)) return Number(nameOrId);

@@ -1,8 +1,8 @@
 import type { Server, Socket } from "node:net";
 
 /**
- * Closes the connections of clients that `admits` rejects, before anything is read. Call it after all other connection
- * listeners have been added.
+ * Closes the connections of clients that `isAllowed` rejects, before anything is read. It wraps the server's existing
+ * connection listeners, so call it after all of them have been added.
  */
 export function admitClients(server: Server, admits: (address: string) => boolean): void {
 	const listeners = server.listeners("connection") as ((this: Server, socket: Socket) => void)[];

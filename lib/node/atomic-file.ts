@@ -6,13 +6,17 @@ import { basename, dirname, join } from "node:path";
 export interface StagedFile {
 	/** The path of the temporary file, which holds the new content until `swap`. */
 	readonly temporary: string;
-	/** Replaces the destination atomically and durably: `place`, then `settle`. */
+	/**
+	 * Replaces the destination atomically, and makes the change survive a crash. It is equivalent to `place` followed by
+	 * `settle`.
+	 */
 	swap(): Promise<void>;
 	/**
-	 * Replaces the destination synchronously, so that several files can be replaced almost simultaneously. The change
-	 * survives a crash only after `settle`.
+	 * Renames the temporary file to the destination. This is synchronous, so that several files can be replaced almost
+	 * simultaneously. The change survives a crash only after `settle`.
 	 */
 	place(): void;
+	// Syncs the directory, so that the rename survives a crash.
 	settle(): Promise<void>;
 	/** Removes the temporary file; the destination stays unchanged. */
 	discard(): Promise<void>;
@@ -25,9 +29,10 @@ export interface AtomicWriteOptions {
 }
 
 /**
- * Returns a name such as `.NAME.HEX.tmp`. The first eight digits are the writer's process ID, so that the files of a
- * killed process can be recognized. The other digits need not be unpredictable, because an existing file is never
- * opened. Loading `node:crypto` for them would add 15 ms to a short run.
+ * Returns a name of the form `.NAME.HEX.tmp`. The first eight hex digits are the writer's process ID, so that files
+ * left by a killed process can be recognized. The rest come from `Math.random`, because loading `node:crypto` would add
+ * 15 ms to a short run. A predictable name is harmless, because the file is created exclusively and an existing one is
+ * never opened.
  */
 function temporaryName(name: string): string {
 	const hex = (number: number, digits: number) => number.toString(16).padStart(digits, "0");
@@ -35,7 +40,8 @@ function temporaryName(name: string): string {
 }
 
 /**
- * Returns the destination's name if `file` is a temporary file whose writer is no longer running; otherwise undefined.
+ * Checks whether `file` is a temporary file whose writer is no longer running. If so, returns the name of the file that
+ * it was meant to replace; otherwise returns undefined.
  */
 export function abandonedFileTarget(file: string): string | undefined {
 	const [, name, pid] = /^\.(.+)\.([0-9a-f]{8})[0-9a-f]{12}\.tmp$/s.exec(file) ?? [];
@@ -45,9 +51,11 @@ export function abandonedFileTarget(file: string): string | undefined {
 
 function isAlive(pid: number): boolean {
 	try {
+		// Signal 0 only checks whether the process exists.
 		process.kill(pid, 0);
 		return true;
 	} catch (error) {
+		// EPERM means that it exists, but belongs to another user.
 		return (error as NodeJS.ErrnoException).code === "EPERM";
 	}
 }

@@ -1,8 +1,8 @@
 import { existsSync, readFileSync } from "node:fs";
 import { endianness } from "node:os";
 
-// Node omits interfaces without a carrier, such as a bridge without containers, so these functions read the kernel's
-// tables.
+// Finds the network bridges that containers are attached to. These functions read Linux's routing tables, because
+// `os.networkInterfaces()` omits interfaces without a carrier, such as a bridge that has no containers yet.
 
 interface KernelRoute {
 	readonly device: string;
@@ -16,8 +16,8 @@ export function isBridged(address: string): boolean {
 }
 
 /**
- * Returns a version of `isBridged` for the current routes. It reads each file only once, so it can be called for every
- * packet.
+ * Returns a function that works like `isBridged`, using the routes at the time of this call. It caches what it reads
+ * from the kernel, so it is fast enough to call for every packet.
  */
 export function createBridgeCheck(): (address: string) => boolean {
 	const routes = readRoutes();
@@ -27,6 +27,7 @@ export function createBridgeCheck(): (address: string) => boolean {
 		const device = deviceFor(address, routes);
 		if (device === undefined) return false;
 
+		// A bridge with the default route is the machine's uplink, not a container network.
 		const leadsOutside = routes.some((route) => route.device === device && route.mask === 0);
 		if (!bridges.has(device)) bridges.set(device, existsSync(`/sys/class/net/${device}/bridge`));
 		return !leadsOutside && bridges.get(device) === true;
@@ -41,6 +42,7 @@ export function gatewayAddress(): string | undefined {
 	return own?.find((address) => deviceFor(address, routes) === "docker0");
 }
 
+/** Returns the network device of the most specific route that matches an IPv4 address. */
 function deviceFor(address: string, routes: readonly KernelRoute[]): string | undefined {
 	if (!/^(?:\d+\.){3}\d+$/.test(address)) return undefined;
 	const number = Buffer.from(address.split(".").map(Number)).readUInt32BE();
@@ -49,6 +51,7 @@ function deviceFor(address: string, routes: readonly KernelRoute[]): string | un
 
 /** Reads the kernel's IPv4 routes, longest prefix first. */
 function readRoutes(): readonly KernelRoute[] {
+	// The kernel prints addresses as hex in the machine's byte order.
 	const parseHex = (hex = "") => Buffer.from(hex, "hex")[`readUInt32${endianness()}`]();
 	const rows = readFileSync("/proc/net/route", "utf8").trim().split("\n").slice(1);
 	return rows

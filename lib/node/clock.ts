@@ -11,6 +11,7 @@ export const nodeClock: Clock = {
 
 		const dueMs = performance.now() + delayMs;
 		let timeout: NodeJS.Timeout;
+		// A delay that is too long for one timer is split into several.
 		const arm = () => {
 			const leftMs = dueMs - performance.now();
 			timeout = leftMs > delayMsMax ? setTimeout(arm, delayMsMax) : setTimeout(callback, Math.max(0, leftMs));

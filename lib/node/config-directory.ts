@@ -1,8 +1,8 @@
 import { readdirSync } from "node:fs";
 
 /**
- * Matches the files that editors leave next to an edited file, and the directories to which Kubernetes links a
- * ConfigMap's files.
+ * Matches the names to ignore: the backup, swap and lock files of editors, and the hidden `..data` directories to which
+ * Kubernetes links a ConfigMap's files.
  */
 const leftover = /^\.\.|~$|^\..*\.sw[a-z]$|^#.*#$|^\.#/;
 

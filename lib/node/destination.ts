@@ -8,24 +8,30 @@ import { type AtomicWriteOptions, type StagedFile, stageFile } from "./atomic-fi
 
 /** The maximum number of symbolic links to follow, as in Linux. */
 const linksMax = 40;
-/** Matches the paths of open file descriptors, whose links do not lead to a path that can be replaced. */
+/**
+ * Matches the paths of open file descriptors, such as /dev/stdout. They are treated as streams, because their links do
+ * not lead to a file that could be replaced.
+ */
 const descriptorPath = /^\/(?:dev\/std(?:out|err)|(?:dev|proc\/\w+)\/fd\/\d+)$/;
 
 export interface Destination {
 	/** The path at the end of all symbolic links. It may not exist yet. */
 	readonly path: string;
-	/** A device or a pipe, which is written but never read or replaced. */
+	/** Whether the path is a device or a pipe, which is written but never read or replaced. */
 	readonly isStream: boolean;
 }
 
-/** New content that can be checked in `temporary` before `place` writes it to the destination. */
+/**
+ * New content in a temporary file, where it can be validated. `place` then writes it to the destination, and `settle`
+ * makes that change survive a crash.
+ */
 export interface StagedContent extends Pick<StagedFile, "temporary" | "settle" | "discard"> {
 	place(): Promise<void>;
 }
 
 /**
- * Follows symbolic links to find the file that a write to `given` would change. Fails for a loop of links, an untrusted
- * link, a block device or a socket.
+ * Follows symbolic links to find the file that a write to `requestedPath` would change. Fails for a loop of links, an
+ * untrusted link, a block device or a socket.
  */
 export function resolveDestination(given: string): Destination {
 	let path = given;
@@ -50,14 +56,17 @@ export function resolveDestination(given: string): Destination {
 	throw new Error("its symbolic links form a loop");
 }
 
-/** A user who can write to the directory must not be able to redirect root's write to someone else's file. */
+/**
+ * Returns whether a symbolic link is safe to follow: it must belong to root, to this user, or to the owner of its
+ * target. Otherwise, any user who can write to the directory could redirect root's write to someone else's file.
+ */
 function isTrustedLink({ uid }: Stats, target: string): boolean {
 	return uid === 0 || uid === process.getuid?.() || uid === statSync(target, { throwIfNoEntry: false })?.uid;
 }
 
 /**
- * Prepares a write. It is atomic, except for streams and for files that cannot be replaced because of a mount or a
- * read-only directory.
+ * Prepares a write. The write is atomic where possible. Streams are written directly, and a file that cannot be
+ * replaced (because it is a mount point, or its directory is read-only) is overwritten in place.
  */
 export async function stageContent(
 	{ path, isStream }: Destination,
@@ -82,6 +91,7 @@ export async function stageContent(
 				staged.place();
 			} catch (error) {
 				await staged.discard();
+				// EBUSY means that the file is a mount point, as with a single file mounted into a container.
 				if (errorCode(error) !== "EBUSY") throw error;
 				await overwrite(path, content, options);
 			}
@@ -89,18 +99,23 @@ export async function stageContent(
 	};
 }
 
-/** Writes the content without validating it first; see `stageContent`. */
+/** Writes the content in one call, for callers that do not need to validate it first. See `stageContent`. */
 export async function writeContent(to: Destination, content: Uint8Array, options: AtomicWriteOptions): Promise<void> {
 	const staged = await stageContent(to, content, options);
 	await staged.place();
 	await staged.settle();
 }
 
+/**
+ * Stages the content in the system's temporary directory, only so that it can be validated. `write` does the real
+ * write.
+ */
 async function stageElsewhere(path: string, content: Uint8Array, write: () => Promise<void>): Promise<StagedContent> {
 	const staged = await stageFile(join(tmpdir(), basename(path)), content, { mode: 0o600 });
 	return { ...staged, place: () => write().finally(() => staged.discard()) };
 }
 
+/** Overwrites an existing file in place, which is not atomic. */
 async function overwrite(path: string, content: Uint8Array, { mode, owner }: AtomicWriteOptions): Promise<void> {
 	const file = await open(path, constants.O_RDWR | constants.O_NOFOLLOW);
 	try {
@@ -133,7 +148,8 @@ async function writeStream(path: string, content: Uint8Array): Promise<void> {
 		return new Promise((done, fail) => stream.write(content, (error) => (error ? fail(error) : done())));
 	}
 
-	// This open fails for a pipe without a reader, on which the write would wait forever.
+	// Open the path without blocking first. That fails immediately for a pipe without a reader, on which the write would
+	// wait forever.
 	const probe = await open(path, constants.O_WRONLY | constants.O_NONBLOCK | constants.O_NOCTTY);
 	const flag = constants.O_WRONLY | constants.O_APPEND | constants.O_NOCTTY;
 	await writeFile(path, content, { flag }).finally(() => probe.close());

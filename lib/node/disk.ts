@@ -37,24 +37,26 @@ export const nodeDisk: Disk = {
 };
 
 /**
- * Whether a write with O_DSYNC reaches the drive itself. On macOS it stays in the drive's cache, which only Node's
+ * Whether a write with O_DSYNC is durable. On macOS it is not: the data stays in the drive's cache, which only Node's
  * `fsync` flushes.
  */
 const writesReachDrive = process.platform !== "darwin";
 
 /**
- * The number of zero bytes that are reserved after a synced append if the file has to grow. Later appends overwrite
- * them, so the drive only has to store data. Without them, each append also stores the file's new size, which takes
- * several times as long on ext4 with its journal.
+ * The number of zero bytes that are preallocated after a synced append that grows the file. Later appends overwrite the
+ * zeros, so the file's size does not change and only the data has to be synced. Otherwise each append would also sync
+ * the new size, which takes several times as long on ext4 with its journal.
  */
 const reservedBytesMax = 256 * 1024;
-/** Larger appends reserve nothing, because updating the file's size is a small part of their cost. */
+/**
+ * Appends larger than this preallocate nothing, because updating the file's size is only a small part of their cost.
+ */
 const reservingBytesMax = 32 * 1024;
-/** Never written to, so it takes almost no memory. */
+/** The padding for preallocation. It is never modified, so the system backs it with almost no memory. */
 const zeros = new Uint8Array(reservedBytesMax);
 
 async function openAppend(path: string): Promise<AppendFile> {
-	// Do not use append mode, in which Linux ignores write positions.
+	// Do not use append mode: in it, Linux ignores write positions, so the preallocated zeros could not be overwritten.
 	const file = await open(path, constants.O_WRONLY | constants.O_CREAT, 0o600);
 	try {
 		const sizeBytes = (await file.stat()).size;
@@ -68,14 +70,17 @@ async function openAppend(path: string): Promise<AppendFile> {
 
 function createAppendFile(path: string, file: FileHandle, openedSizeBytes: number): AppendFile {
 	let sizeBytes = openedSizeBytes;
-	/** The size of the file, including the reserved zeros at its end. */
+	/** The size of the file on disk, including the preallocated zeros at its end. */
 	let fullSizeBytes = openedSizeBytes;
 	/**
-	 * A second descriptor, on which each write is synced before it returns. This takes one call in the thread pool
-	 * instead of two.
+	 * A second descriptor for the file, opened with O_DSYNC so that each write is synced before it returns. That takes
+	 * one call in the thread pool instead of two (write, then sync).
 	 */
 	let syncedDescriptor: number | undefined;
-	/** Whether earlier parts of the file may be unsynced, including those that a killed process has written. */
+	/**
+	 * Whether earlier parts of the file may be unsynced. That is assumed for an existing file, because a killed process
+	 * may have written it.
+	 */
 	let isUnsynced = openedSizeBytes > 0;
 	/** Whether the last write failed, so that the end of the file is unknown. */
 	let isBroken = false;
@@ -88,6 +93,7 @@ function createAppendFile(path: string, file: FileHandle, openedSizeBytes: numbe
 		},
 		append,
 		appendSynced: async (pieces) => {
+			// An O_DSYNC write syncs only its own bytes, so it is not enough if earlier ones are unsynced.
 			if (isUnsynced || !writesReachDrive) {
 				await append(pieces);
 				await sync();
@@ -96,10 +102,12 @@ function createAppendFile(path: string, file: FileHandle, openedSizeBytes: numbe
 
 			syncedDescriptor ??= await promisify(openFile)(path, constants.O_WRONLY | constants.O_DSYNC);
 			const endBytes = sizeBytes + totalSize(pieces);
-			const shouldReserve = canReserve && endBytes > fullSizeBytes && endBytes - sizeBytes <= reservingBytesMax;
+			const growsFile = endBytes > fullSizeBytes;
+			const isSmall = endBytes - sizeBytes <= reservingBytesMax;
+			const shouldReserve = canReserve && growsFile && isSmall;
 
-			// A file system may reject the zeros although it has space for the data. The caller retries the append after a
-			// failure, so reserving stays off unless this write succeeds.
+			// A file system may reject the zeros although it has space for the data. So preallocation is turned off during
+			// the write, and back on only if it succeeds. If it fails, the caller's retry writes just the data.
 			if (shouldReserve) canReserve = false;
 			await writeAll(syncedDescriptor, shouldReserve ? [...pieces, zeros] : pieces, endBytes);
 			if (shouldReserve) canReserve = true;
@@ -122,7 +130,10 @@ function createAppendFile(path: string, file: FileHandle, openedSizeBytes: numbe
 		isUnsynced = false;
 	}
 
-	/** Writes the pieces at the end of the data, at least up to `endBytes`. */
+	/**
+	 * Writes the pieces after the existing data, until the data reaches `endBytes`. Anything beyond that is padding,
+	 * which may be written only partly.
+	 */
 	async function writeAll(descriptor: number, pieces: readonly Uint8Array[], endBytes: number): Promise<void> {
 		isBroken = true;
 		for (let rest = pieces; sizeBytes < endBytes; ) {
@@ -143,6 +154,7 @@ function createAppendFile(path: string, file: FileHandle, openedSizeBytes: numbe
 		isBroken = false;
 	}
 
+	/** Removes the preallocated zeros, and closes both descriptors. */
 	async function closeBoth(): Promise<void> {
 		try {
 			if (fullSizeBytes > sizeBytes && !isBroken) await truncate(sizeBytes);
@@ -182,6 +194,7 @@ function plainBytes(buffer: Buffer): Uint8Array {
 	return new Uint8Array(buffer.buffer, buffer.byteOffset, buffer.length);
 }
 
+/** Returns the result of `run`, or `fallback` if it fails because a file or directory does not exist. */
 async function unlessMissing<Value>(run: () => Promise<Value>, fallback: Value): Promise<Value> {
 	try {
 		return await run();

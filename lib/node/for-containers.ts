@@ -5,14 +5,14 @@ import { gatewayAddress } from "./bridges.ts";
 
 export const forContainersVariable = "DISCO_FOR_CONTAINERS";
 
-/** Specifies which of the agent's interfaces containers can reach at Docker's gateway address. */
+/** Specifies which of the agent's APIs (DNS and HTTP) containers can reach at Docker's gateway address. */
 export interface ForContainers {
 	readonly gateway: string;
 	readonly dns: boolean;
 	readonly http: boolean;
 }
 
-/** Parses `DISCO_FOR_CONTAINERS`. Returns undefined if it is empty. Error: `OPTION_INVALID`. */
+/** Parses `DISCO_FOR_CONTAINERS`, such as `dns,http`. Returns undefined if it is empty. Fails with `OPTION_INVALID`. */
 export function readForContainers(env: Readonly<Record<string, string | undefined>>): ForContainers | undefined {
 	const names: readonly string[] = env[forContainersVariable]?.toLowerCase().match(/[^\s,"']+/g) ?? [];
 	if (names.length === 0) return undefined;

@@ -1,6 +1,6 @@
 /**
- * Implements the interfaces of `lib/env` with Node. The core directories must not import this module, which the linter
- * enforces.
+ * Implements the interfaces of `lib/env` with Node. The deterministic core must not import this module, which the
+ * linter enforces.
  */
 
 export { findGroupId, findUserId, type SocketPermissions } from "./accounts.ts";

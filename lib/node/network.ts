@@ -66,7 +66,7 @@ async function listen(
 	return {
 		local: { host: local.host, port: typeof address === "object" && address !== null ? address.port : local.port },
 		close: () => {
-			// Accepted connections belong to their owners, so closing does not wait for them.
+			// Accepted connections are closed by the code that received them, so this does not wait for them.
 			closed ??= new Promise((resolve) => {
 				server.close();
 				resolve();
@@ -143,8 +143,8 @@ function waitForAnyEvent(socket: Socket, events: readonly string[]): Promise<voi
 }
 
 /**
- * Wraps a Node socket in a `Connection`. If the peer ends its stream without sending any data, reading fails with the
- * error that `onSilentEnd` returns.
+ * Wraps a Node socket in a `Connection`. If `createEmptyStreamError` is given and the peer ends its stream without
+ * sending any data, reading fails with the error that it returns.
  */
 export function wrapSocket(socket: Socket, halfOpen: boolean, onSilentEnd?: () => DiscoError): Connection {
 	// Errors reach the caller through reads and writes instead.
@@ -177,15 +177,17 @@ async function* readChunks(
 	halfOpen: boolean,
 	onSilentEnd: (() => DiscoError) | undefined,
 ): AsyncGenerator<Uint8Array> {
+	// This is cleared as soon as any data arrives.
 	let createSilentEndError = onSilentEnd;
 	try {
-		// Iterating over the socket itself would destroy it when the peer ends its stream.
+		// Iterating over the socket itself would destroy it when the peer ends its stream, but a half-open one must stay
+		// writable.
 		for await (const chunk of halfOpen ? socket.iterator({ destroyOnReturn: false }) : socket) {
 			createSilentEndError = undefined;
 			yield chunk;
 		}
 	} catch (error) {
-		// We closed the stream ourselves, so this is not an error.
+		// A premature close without an error on the socket means that we closed it ourselves, which is not a failure.
 		if (errorCode(error) === "ERR_STREAM_PREMATURE_CLOSE" && socket.errored === null) return;
 		throw connectionLost(error);
 	}

@@ -1,5 +1,6 @@
 /**
- * Extracts a container's ID from its mount table. Docker and Podman include the ID in the source paths of some mounts.
+ * Extracts a container's ID from its mount table (`/proc/self/mountinfo`). Docker and Podman include the ID in the
+ * source paths of the files that they mount into /etc.
  */
 export function containerIdIn(mountInfo: string): string | undefined {
 	return /\/([0-9a-f]{64})\/\S+ \/etc\/(?:hostname|hosts|resolv\.conf) /.exec(mountInfo)?.[1];

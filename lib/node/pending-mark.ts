@@ -5,9 +5,12 @@ import { basename, dirname, join } from "node:path";
 import { errorCode, errorMessage } from "../errors.ts";
 
 /**
- * A marker file, `.NAME.pending`, next to a generated file. It is created before the file changes and removed once the
- * command for that change has succeeded, so the next run of the tool can tell that the command still has to run. The
- * marker is empty until the command starts. After that, it holds a hash of the change and the number of attempts used.
+ * A marker file, `.NAME.pending`, next to a generated file. It is created before the file changes, and removed once the
+ * command that follows the change (such as a reload) has succeeded. If the tool is restarted in between, the marker
+ * shows that the command still has to run.
+ *
+ * The marker is empty until the command starts. After that, it holds a hash of the change and the number of attempts so
+ * far.
  */
 export class PendingMark {
 	readonly path: string;
@@ -23,12 +26,12 @@ export class PendingMark {
 		return existsSync(this.path);
 	}
 
-	/** Returns when the mark was last written, or undefined if it does not exist. */
+	/** Returns when the marker was last written, or undefined if it does not exist. */
 	writtenAtMs(): number | undefined {
 		return statSync(this.path, { throwIfNoEntry: false })?.mtimeMs;
 	}
 
-	/** Creates the mark. A failure only logs a warning, because it must not block the change. */
+	/** Creates the marker unless it exists. A failure only logs a warning, because it must not block the change. */
 	set(): Promise<void> {
 		return this.#write("", "wx");
 	}
@@ -38,7 +41,10 @@ export class PendingMark {
 		await unlink(this.path).catch((error) => this.#warnOnce(error, "the command will run again after a restart"));
 	}
 
-	/** Returns the attempt record for one change. `parts` (the command and the content) identify the change. */
+	/**
+	 * Returns functions that read and write the number of attempts for one change. `parts` (the command and the file's
+	 * content) identify the change, so the count of any other change reads as 0.
+	 */
 	recordFor(parts: readonly (string | Uint8Array)[]) {
 		const hash = createHash("sha256");
 		for (const part of parts) hash.update(part).update("\0");
@@ -72,7 +78,8 @@ export class PendingMark {
 	}
 
 	#warnOnce(error: unknown, consequence: string): void {
-		if (!this.#hasWarned) this.#warn(`${consequence}: ${errorMessage(error)}`);
+		if (!this.#hasWarned)
+			this.#warn(`cannot access the .pending marker file (${errorMessage(error)}), so ${consequence}`);
 		this.#hasWarned = true;
 	}
 }

@@ -22,7 +22,7 @@ export async function readTextFile(path: string, options: ReadTextOptions = {}):
 	return decodeText(await readBytes(path, options), path, options);
 }
 
-/** Like `readTextFile`, but blocking. It is for programs that have nothing else to do in the meantime. */
+/** Like `readTextFile`, but synchronous. Use it only in programs that have nothing else to do in the meantime. */
 export function readTextFileSync(path: string, options: ReadTextOptions = {}): string {
 	return decodeText(readBytesSync(path, options), path, options);
 }
@@ -45,7 +45,7 @@ async function readAllChunks(file: FileHandle, path: string, expected: number, m
 	}
 }
 
-/** Like `readBytes`, but blocking. It is for programs that have nothing else to do in the meantime. */
+/** Like `readBytes`, but synchronous. Use it only in programs that have nothing else to do in the meantime. */
 export function readBytesSync(path: string, { maxBytes = maxBytesDefault }: ReadLimit = {}): Buffer {
 	const file = openSync(path, "r");
 	try {
@@ -57,7 +57,10 @@ export function readBytesSync(path: string, { maxBytes = maxBytesDefault }: Read
 	}
 }
 
-/** Returns the expected size; files in /proc, pipes and devices do not report one. */
+/**
+ * Returns the size to allocate for a file, or throws if the file is too large or is a directory. The size is only a
+ * first guess, because pipes, devices and files in /proc do not report theirs.
+ */
 function expectedBytes(stats: Stats, path: string, maxBytes: number): number {
 	if (stats.isDirectory()) throw new DiscoError("EISDIR", `${path} is a directory, not a file`);
 	if (!stats.isFile()) return firstChunkBytes;
@@ -93,7 +96,7 @@ class FileBuffer {
 		return this.#buffer.subarray(this.#length);
 	}
 
-	/** Accounts for the bytes that were just read, and returns whether more may follow. */
+	/** Records that `bytesRead` bytes were read into the free space. Returns false at the end of the file. */
 	add(bytesRead: number): boolean {
 		this.#length += bytesRead;
 		if (this.#length > this.#maxBytes)

@@ -4,8 +4,8 @@ const sources = new AsyncLocalStorage<string>();
 let isRecording = false;
 
 /**
- * Turns recording of each request's source address on or off. It is normally off, because it slows down all
- * asynchronous calls.
+ * Turns the tracking of each request's source address on or off. It is normally off, because AsyncLocalStorage slows
+ * down all asynchronous calls.
  */
 export function recordSources(isEnabled: boolean): void {
 	if (isRecording && !isEnabled) sources.disable();
@@ -13,8 +13,8 @@ export function recordSources(isEnabled: boolean): void {
 }
 
 /**
- * Runs a request's handler. If sources are being recorded, `requestSource` returns `address` until the handler has
- * finished.
+ * Runs a request's handler. If source addresses are being tracked, `requestSource` returns the result of `getAddress`
+ * in all code that the handler runs, including asynchronous code.
  */
 export function withSource<Result>(address: () => string, handler: () => Result): Result {
 	return isRecording ? sources.run(address().replace(/^::ffff:/, ""), handler) : handler();

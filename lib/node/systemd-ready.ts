@@ -5,7 +5,7 @@ const timeoutMs = 5_000;
 
 /**
  * Notifies systemd that the program is ready (`Type=notify` with `NotifyAccess=all`), if systemd started it. Node
- * cannot write to this type of socket, so this runs `systemd-notify`, and calls `onError` if that fails.
+ * cannot write to systemd's Unix datagram socket, so this runs `systemd-notify`, and calls `onError` if that fails.
  */
 export function notifySystemdReady(
 	env: Readonly<Record<string, string | undefined>>,

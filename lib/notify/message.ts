@@ -6,15 +6,17 @@ import type { Receiver } from "./receivers.ts";
 /** The start or end of a problem. */
 export interface Change extends Pick<Problem, "Code" | "Severity" | "Subject" | "Since" | "Text" | "Advice"> {
 	/**
-	 * `flapping`: the problem has started again. `removed`: it ended only because its route no longer exists. `occurred`:
-	 * a deployment failed, which is a one-off event without an end.
+	 * - `began`, `ended`: the problem appeared, or went away.
+	 * - `flapping`: the problem has started again soon after it ended.
+	 * - `removed`: the problem ended only because its route no longer exists.
+	 * - `occurred`: a deployment failed, which is a one-off event without an end.
 	 */
 	readonly Event: "began" | "flapping" | "ended" | "removed" | "occurred";
 	/** When the problem ended. Set only for `ended` and `removed`. */
 	readonly Until?: string;
 }
 
-/** A notification. One without changes is the test message that `disco notify test` sends. */
+/** A notification. If it has no changes, it is the test message that `disco notify test` sends. */
 export interface Message {
 	readonly Node: string;
 	readonly Changes: readonly Change[];
@@ -28,17 +30,19 @@ export interface Payload {
 }
 
 /**
- * ntfy turns more than 4,096 bytes into an attachment, Slack splits messages at 4,000 characters, and Discord rejects
- * more than 2,000.
+ * The size limits for a message's text. ntfy turns more than 4,096 bytes into an attachment, Slack splits messages at
+ * 4,000 characters, and Discord rejects more than 2,000.
  */
 const textBytesMax = 3_900;
 const discordBytesMax = 1_950;
 /** Room reserved for the final "and N more" line. */
 const lastLineBytes = 70;
+/** Discord's message flag that turns off link previews. */
 const suppressEmbeds = 4;
 
 /**
- * Formats a message for one kind of receiver. Names and causes in the message cannot mention users or inject markup.
+ * Formats a message for one kind of receiver. The text is escaped, so that names and causes in it cannot mention users
+ * or inject markup.
  */
 export function formatPayload(kind: Receiver["kind"], message: Message): Payload {
 	const title = formatTitle(message);
@@ -92,16 +96,17 @@ function formatChange(change: Change): string {
 	if (Event === "ended") return formatEndedProblem(change);
 	if (Event === "removed") return `Removed: route ${Subject.Name} no longer exists, so it is not served or watched`;
 
-	return [
-		`${Severity === "failure" ? "Failure" : "Warning"}: ${Text}`,
-		...(Event === "flapping"
-			? ["  This problem is flapping, so it will be reported as ended only after 30 quiet minutes."]
-			: []),
-		...(Advice ? [`  Next: ${Advice}`] : []),
-	].join("\n");
+	const lines = [`${Severity === "failure" ? "Failure" : "Warning"}: ${Text}`];
+	if (Event === "flapping")
+		lines.push("  This problem is flapping, so it will be reported as ended only after 30 quiet minutes.");
+	if (Advice) lines.push(`  Next: ${Advice}`);
+	return lines.join("\n");
 }
 
-/** The phrase with which each route or service problem describes its state, and the same phrase in the past tense. */
+/**
+ * The phrase with which the text of each route or service problem describes its state, and the same phrase in the past
+ * tense. These must match the texts in lib/api/verdict/rules.
+ */
 const pastStates: Readonly<Partial<Record<Problem["Code"], readonly [present: string, past: string]>>> = {
 	"route-down": [" is down", " was down"],
 	"route-refused": [" is refused", " was refused"],
@@ -111,7 +116,8 @@ const pastStates: Readonly<Partial<Record<Problem["Code"], readonly [present: st
 };
 
 /**
- * Describes a problem that has ended and how long it lasted. The cause is quoted verbatim, because it may be the output
+ * Describes a problem that has ended and how long it lasted, by putting its text into the past tense: "service web is
+ * down: CAUSE" becomes "service web was down for 5 minutes". The cause is quoted verbatim, because it may be the output
  * of a check.
  */
 function formatEndedProblem({ Code, Subject, Since, Until = "", Text }: Change): string {
@@ -146,6 +152,6 @@ function formatBody(
 		omittedCount--;
 	}
 
-	if (omittedCount > 0) lines.push(`and ${omittedCount} more; "disco status" lists the current problems`);
+	if (omittedCount > 0) lines.push(`and ${omittedCount} more; run "disco status" to list the current problems`);
 	return lines.join("\n");
 }

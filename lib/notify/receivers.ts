@@ -6,17 +6,21 @@ const receiversMax = 10;
 /** A notification service that is listed in `DISCO_NOTIFY`. */
 export interface Receiver {
 	readonly kind: (typeof kinds)[number];
-	/** The URL is a secret. Logs and errors use `name`. */
+	/** The URL is a secret, so logs and errors must use `name` instead. */
 	readonly url: string;
 	readonly name: string;
 }
 
-/** Parses `DISCO_NOTIFY`. Throws `CONFIG_INVALID`, whose message never quotes the input. */
+/**
+ * Parses `DISCO_NOTIFY`, a list of URLs separated by spaces or commas. Throws `CONFIG_INVALID`, whose message never
+ * quotes the input, because the URLs are secret.
+ */
 export function parseReceivers(text = ""): readonly Receiver[] {
-	// Docker's --env-file keeps quotes.
+	// Remove surrounding quotes, because Docker's --env-file passes them on as part of the value.
 	const unquoted = text.trim().replace(/^(["'])(.*)\1$/s, "$2");
 
-	// A query string may itself contain commas, as in ?tags=a,b.
+	// A query string may itself contain commas, as in ?tags=a,b. So after a `?`, a comma separates URLs only if a scheme
+	// follows it.
 	const words = unquoted.split(/\s+|,(?=[\w+:]+:\/\/)/).flatMap((word) => {
 		const url = word.replace(/,$/, "");
 		return /^[^,]*\?/.test(url) ? url : url.split(",");
@@ -27,6 +31,10 @@ export function parseReceivers(text = ""): readonly Receiver[] {
 	return urls.map((url, index) => parseReceiver(url, `URL ${index + 1}`));
 }
 
+/**
+ * Parses one URL. A prefix such as `ntfy+` selects the kind of receiver; without one, the kind is derived from the
+ * host.
+ */
 function parseReceiver(text: string, label: string): Receiver {
 	const [, prefix, rest = ""] = /^(?:(\w+)[+:])?(https?:\/\/.+)$/i.exec(text) ?? [];
 	if (!URL.canParse(rest))

@@ -2,8 +2,8 @@ import type { Clock, Timer } from "../clock.ts";
 import { TimerHeap } from "./timer-heap.ts";
 
 /**
- * A clock that moves only when a test moves it. Timers run in the order in which they are due, and then in the order of
- * their creation.
+ * A clock that moves only when a test moves it. Timers run in the order in which they are due; those that are due at
+ * the same time run in the order of their creation.
  */
 export class FakeClock implements Clock {
 	readonly #epochMs: number;

@@ -10,7 +10,9 @@ interface File {
 	bytes: Uint8Array;
 	/** The length of the part that is guaranteed to survive a crash. */
 	syncedSizeBytes: number;
-	/** Whether a crash leaves zeros at the end of the file (see `AppendFile.appendSynced`). */
+	/**
+	 * Whether the file has preallocated space, which a crash leaves as zeros at its end (see `AppendFile.appendSynced`).
+	 */
 	hasReserve?: boolean;
 }
 
@@ -26,6 +28,7 @@ export class FakeDisk implements Disk {
 	readonly #dirs = new Set<string>();
 	readonly #delay: (operation: DiskOperation) => Promise<void>;
 	#injectError: ((operation: DiskOperation, path: string) => DiscoError | undefined) | undefined;
+	/** The effects of the operations that have started but not finished. A crash applies a random subset of them. */
 	readonly #inFlight = new Set<() => void>();
 	#crashed = false;
 	/** Writes that would grow the total size of all files beyond this fail with `ENOSPC`. */
@@ -129,13 +132,14 @@ export class FakeDisk implements Disk {
 		const run = <Value>(operation: DiskOperation, effect: () => Value) => this.#run(operation, path, effect);
 		const append = (pieces: readonly Uint8Array[]) =>
 			run("append", () => {
-				const left = appendTo(file, pieces, this.#freeBytes);
-				if (left === 0) return;
+				const unwrittenBytes = appendTo(file, pieces, this.#freeBytes);
+				if (unwrittenBytes === 0) return;
 				file.hasReserve = false;
 				throw noSpace();
 			});
 
 		const sync = () => {
+			// Only the bytes that were appended before this call are guaranteed to be synced.
 			const sizeBytes = file.bytes.length;
 			return run("sync", () => {
 				file.syncedSizeBytes = Math.max(file.syncedSizeBytes, Math.min(sizeBytes, file.bytes.length));
@@ -187,6 +191,7 @@ export class FakeDisk implements Disk {
 		return Number.isFinite(this.sizeBytesMax) ? Math.max(0, this.sizeBytesMax - this.sizeBytes) : this.sizeBytesMax;
 	}
 
+	/** Runs an operation's effect after the simulated delay. If the disk crashes first, the promise never settles. */
 	async #run<Value>(operation: DiskOperation, path: string, effect: () => Value): Promise<Value> {
 		if (this.#crashed) return new Promise(() => undefined);
 		const injected = this.#injectError?.(operation, path);
@@ -220,9 +225,9 @@ function appendTo(file: File, pieces: readonly Uint8Array[], freeBytes: number):
 		at += piece.length;
 	}
 
-	const left = Math.max(0, sizeBytes - freeBytes);
-	file.bytes = left === 0 ? grown : grown.slice(0, grown.length - left);
-	return left;
+	const unwrittenBytes = Math.max(0, sizeBytes - freeBytes);
+	file.bytes = unwrittenBytes === 0 ? grown : grown.slice(0, grown.length - unwrittenBytes);
+	return unwrittenBytes;
 }
 
 function noSpace(): DiscoError {
@@ -235,10 +240,14 @@ function noSpace(): DiscoError {
  */
 function fileAfterCrash({ bytes, syncedSizeBytes, hasReserve = false }: File, random: Random): File {
 	const cutAt = syncedSizeBytes + between(random, 0, bytes.length - syncedSizeBytes);
-	// This choice is not random, so that a seed produces the same events as on a disk that reserves nothing.
+
+	// Preallocated space survives about two crashes in three. The choice is derived from `cutAt` and draws no random
+	// number, so that a seed produces the same events with and without preallocation.
 	const keepsReserve = hasReserve && cutAt % 3 > 0;
-	// A file that does not grow loses whole sectors only.
-	const left = bytes.slice(0, keepsReserve && cutAt > syncedSizeBytes ? nextSector(cutAt) : cutAt);
+
+	// Writes into preallocated space do not change the file's size, so they are lost in whole sectors, not at any byte.
+	const endsAtSector = keepsReserve && cutAt > syncedSizeBytes;
+	const left = bytes.slice(0, endsAtSector ? nextSector(cutAt) : cutAt);
 
 	const hasHoles = random.next() < 0.5;
 	for (let from = syncedSizeBytes; hasHoles && from < left.length; from = nextSector(from))
@@ -250,6 +259,7 @@ function fileAfterCrash({ bytes, syncedSizeBytes, hasReserve = false }: File, ra
 	return { bytes: reserved, syncedSizeBytes: left.length };
 }
 
+/** Returns the offset at which the sector after the one that contains `at` begins. */
 function nextSector(at: number): number {
 	return (Math.floor(at / sectorSizeBytes) + 1) * sectorSizeBytes;
 }

@@ -4,7 +4,10 @@ import type { Address, Connection, DatagramSocket, Listener, Network } from "../
 
 /** The network conditions between two hosts. The methods are called for each packet. */
 export interface Weather {
-	/** Returns the delay in milliseconds of each copy that arrives; empty if the packet is lost. */
+	/**
+	 * Returns one delay in milliseconds for each copy of a datagram that arrives: none if it is lost, and several if it
+	 * is duplicated.
+	 */
 	datagram(from: string, to: string): readonly number[];
 	/** Returns the delay of a chunk of a stream; undefined while the hosts cannot reach each other. */
 	stream(from: string, to: string): number | undefined;
@@ -28,7 +31,7 @@ interface Host {
 
 /**
  * An in-memory network between hosts that are identified by their addresses. All delays run on the clock, and all
- * randomness comes from the `Weather`.
+ * randomness comes from the `NetworkConditions` in the `weather` option.
  */
 export class FakeNetwork {
 	readonly #clock: Clock;
@@ -115,11 +118,14 @@ export class FakeNetwork {
 			const attempt = () => {
 				const delayMs = this.#weather.stream(from, to.host);
 				const peer = this.#hosts.get(to.host);
+				// If the peer is unreachable, nothing happens until the timeout fires.
 				if (delayMs === undefined || peer === undefined) return;
+
 				this.#clock.after(delayMs, () => {
 					timeout.cancel();
 					const accept = peer.listeners.get(to.port);
 					if (accept === undefined) return reject(connectionRefused(to));
+
 					const [near, far] = this.#pair(host, peer, { host: from, port: host.nextPort++ }, to);
 					accept(far);
 					resolve(near);
@@ -129,6 +135,7 @@ export class FakeNetwork {
 		});
 	}
 
+	/** Returns both ends of a new connection: first the connecting host's, then the peer's. */
 	#pair(host: Host, peer: Host, local: Address, remote: Address): readonly [Connection, Connection] {
 		const delay = (from: string, to: string) => () => this.#weather.stream(from, to);
 		const forward = new Pipe(this.#clock, delay(local.host, remote.host));
@@ -143,11 +150,11 @@ export class FakeNetwork {
 			};
 		}
 
-		return [connection(remote, forward, backward), connection(local, backward, forward)];
+		return [createConnection(remote, forward, backward), createConnection(local, backward, forward)];
 	}
 }
 
-function connection(remote: Address, outgoing: Pipe, incoming: Pipe): Connection {
+function createConnection(remote: Address, outgoing: Pipe, incoming: Pipe): Connection {
 	return {
 		remote,
 		write: (bytes) => outgoing.write(bytes),

@@ -1,8 +1,8 @@
 import type { Clock } from "../clock.ts";
 
 /**
- * Returns a clock that advances by a second whenever it is read, so that `inSlices` pauses at every opportunity.
- * `schedule` runs the next slice.
+ * Returns a clock that advances by a second whenever it is read, so that `inSlices` pauses at every opportunity. Timers
+ * ignore their delay: each callback is passed to `schedule`, which decides when to run it.
  */
 export function hurriedClock(schedule: (slice: () => void) => void): Clock {
 	let nowMs = 0;
@@ -16,7 +16,9 @@ export function hurriedClock(schedule: (slice: () => void) => void): Clock {
 		monotonicMs: tick,
 		after(_delayMs, callback) {
 			let isCancelled = false;
-			schedule(() => isCancelled || callback());
+			schedule(() => {
+				if (!isCancelled) callback();
+			});
 			return {
 				cancel() {
 					isCancelled = true;

@@ -3,14 +3,17 @@ export interface PendingTimer {
 	readonly dueMs: number;
 	/** Creation order: if two timers are due at the same time, the one that was created first runs first. */
 	readonly order: number;
-	/** Replaced when the timer is cancelled, because the closure can retain a lot of memory. */
+	/** Replaced by a no-op when the timer is cancelled, because the original closure can retain a lot of memory. */
 	callback: () => void;
 	cancelled: boolean;
-	/** The timer is running or has run, so it is too late to cancel it. */
+	/** Whether the timer is running or has run, in which case it is too late to cancel it. */
 	taken: boolean;
 }
 
-/** A binary heap of timers, earliest first. Cancelled timers are skipped when they are due. */
+/**
+ * A binary heap of timers, earliest first. A cancelled timer stays in the heap, and is discarded when it reaches the
+ * top.
+ */
 export class TimerHeap {
 	readonly #heap: PendingTimer[] = [];
 	#cancelledCount = 0;
@@ -24,6 +27,7 @@ export class TimerHeap {
 		const heap = this.#heap;
 		let at = heap.push(timer) - 1;
 
+		// Sift the new timer up to its position.
 		while (at > 0) {
 			const parent = (at - 1) >> 1;
 			if (!isBefore(timer, heap[parent] as PendingTimer)) break;
@@ -63,6 +67,7 @@ export class TimerHeap {
 		const last = heap.pop() as PendingTimer;
 		if (heap.length === 0) return;
 
+		// Move the last timer to the top, and sift it down to its position.
 		let at = 0;
 		for (;;) {
 			let child = 2 * at + 1;
