@@ -62,7 +62,7 @@ function parseWeights(weights: ServiceFields["Weights"]): ServiceContent["weight
 	return { passing, warning };
 }
 
-/** Validates a service's metadata. `failure` creates the error to throw from a message. */
+/** Validates a service's metadata. If it is invalid, throws the error that `createError` builds from the message. */
 export function validateServiceMeta(
 	meta: Readonly<Record<string, string>>,
 	failure: (message: string) => DiscoError,
@@ -72,8 +72,8 @@ export function validateServiceMeta(
 }
 
 /**
- * Builds the plans for a service's checks. A single check's default ID is `service:ID`. Multiple checks are numbered
- * from 1 across `Check` and `Checks`, counting those that have an explicit ID.
+ * Builds the plans for a service's checks. A check without an explicit ID gets `service:ID` if it is the only one, and
+ * `service:ID:N` otherwise. N is the check's position among all checks in `Check` and `Checks`, starting at 1.
  */
 function buildServiceChecks(
 	fields: ServiceFields,
@@ -100,8 +100,8 @@ function buildServiceChecks(
 
 /**
  * Builds the plan for a check that is registered on its own. Its ID defaults to its name, and `ServiceID` says which
- * service it belongs to. The caller must call `assertScriptsAllowed` afterwards, because the HTTP API reports other
- * errors first.
+ * service it belongs to. The caller must call `assertScriptsAllowed` afterwards. That is not done here, because the
+ * HTTP API must report the request's other errors first.
  */
 export function standaloneCheck(check: CheckFields, { source, lenient }: RegistrationRules): CheckPlan {
 	const name = check.Name ?? "";
@@ -112,6 +112,7 @@ export function standaloneCheck(check: CheckFields, { source, lenient }: Registr
 		checkId,
 		name,
 		serviceId: check.ServiceID ?? "",
+		// The API shows unset durations as `0s` only for checks that were registered on their own over HTTP.
 		zeroDuration: source === "api" ? "0s" : "",
 		allowScriptText: lenient,
 	});

@@ -36,12 +36,18 @@ interface AccessDependencies {
 	readonly tokens: AgentTokens;
 	readonly store: StateStore;
 	readonly clock: Clock;
-	/** Records the permissions that tokens use without a matching rule, if `observesUses` is true. */
+	/**
+	 * Collects the permissions that tokens use without a matching rule. It is filled only if `observesUses` returns true.
+	 */
 	readonly uses: UseLog;
 	readonly logger: Logger;
 }
 
-/** Returns whether the agent records the permissions that tokens use without a matching rule. */
+/**
+ * Returns whether the agent records the permissions that tokens use without a matching rule. It does so while such
+ * requests still succeed, either because the default policy allows them or because denials are only counted
+ * (`countsOnly`).
+ */
 export function observesUses({ enabled, defaultPolicy, countsOnly = false }: AclConfig): boolean {
 	return enabled && (defaultPolicy === "allow" || countsOnly);
 }
@@ -49,7 +55,8 @@ export function observesUses({ enabled, defaultPolicy, countsOnly = false }: Acl
 /** Wraps the server's own endpoints in the ACL guard. */
 export function openAccess(own: Endpoints, config: RuntimeConfig, deps: AccessDependencies): ReplaceableAccess {
 	let current = createAccess(own, config, deps);
-	// A server without a data directory never gets an identity, so its access control never changes.
+	// Access control changes at runtime only when a server is given a cluster identity. That requires a data directory,
+	// so without one the endpoints need not be switchable.
 	const switchable = config.dataDir === "" ? undefined : switchEndpoints(current.endpoints);
 
 	return {
@@ -69,8 +76,10 @@ function createAccess(own: Endpoints, config: RuntimeConfig, deps: AccessDepende
 	if (config.acl.enabled) return guardedAccess(own, config, deps);
 
 	const { acl: _, ...others } = own;
-	// While an open cluster is being secured, join tokens already require the management token, because a server's join
-	// token gives control over the cluster.
+
+	// ACLs are disabled, so the endpoints are open to all. The exception is enrollment while an open cluster is being
+	// secured (the server then has an identity): it already requires the management token, because a join token for a
+	// server gives control over the cluster.
 	const { enrollment } = config.identity === undefined ? own : guardedAccess(own, config, deps).endpoints;
 
 	return {
@@ -87,8 +96,11 @@ function guardedAccess(
 ): Access {
 	const { acl, datacenter } = config;
 	const tables = () => store.acl;
+
+	// Without token replication, a server in a secondary datacenter must look up unknown tokens in the primary.
+	const hasAllTokens = config.primaryDatacenter === datacenter || acl.tokenReplication;
 	const fromPrimary =
-		config.primaryDatacenter === datacenter || acl.tokenReplication || own.acl === undefined
+		hasAllTokens || own.acl === undefined
 			? undefined
 			: primaryPermissions({ config, acl: own.acl, tables, clock, logger });
 

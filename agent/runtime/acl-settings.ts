@@ -10,8 +10,9 @@ import type { AclSettings, ResetFile } from "../security/authorization/index.ts"
 import { type StateStore, WatchSet } from "../state/index.ts";
 
 /**
- * Returns a server's ACL settings, or undefined while ACLs are disabled. An open cluster that is being secured already
- * has settings, because its tokens are created before they are enforced.
+ * Returns a server's ACL settings, or undefined while ACLs are disabled. There is one exception: a cluster that is
+ * being secured (its servers have an identity) has settings before ACLs are enabled, because its tokens are created
+ * before they are enforced.
  */
 export function aclSettings(
 	config: RuntimeConfig,
@@ -38,6 +39,7 @@ export function aclSettings(
 		allowsAnyAudience: config.compat,
 		resetFile: resetFile(config.dataDir, nodeDisk, logger),
 		selectorFilter,
+		// Only a secondary datacenter has a primary to replicate from.
 		...(primary === datacenter
 			? {}
 			: {
@@ -52,13 +54,14 @@ export function aclSettings(
 }
 
 /**
- * Resolves when this server has stored the policies, roles and tokens up to an index. Index 1 waits for those that the
- * first leader creates; until then, every token is unknown.
+ * Resolves when this server has stored the policies, roles and tokens up to an index. Pass 1 to wait for the initial
+ * ones, which the first leader creates; until then, every token is unknown.
  */
 export async function waitForAclIndex(store: StateStore, index: number): Promise<void> {
 	for (;;) {
 		const watchSet = new WatchSet();
 		const { acl } = store;
+		// These lookups only add the tables to the watch set.
 		for (const table of [acl.policies, acl.roles, acl.tokens]) table.get("", watchSet);
 		if (acl.index >= index) return;
 		await new Promise<void>((resolve) => void watchSet.wait(resolve));
@@ -66,8 +69,9 @@ export async function waitForAclIndex(store: StateStore, index: number): Promise
 }
 
 /**
- * Gives access to the file `acl-bootstrap-reset` in the data directory. Without a data directory, the file is treated
- * as missing.
+ * Gives access to the file `acl-bootstrap-reset` in the data directory, in which an operator writes a reset index to
+ * allow another ACL bootstrap. `read` returns that index, or 0 if the file is missing or invalid, or if there is no
+ * data directory.
  */
 function resetFile(dir: string, disk: Disk, logger: Logger): ResetFile {
 	const path = join(dir, "acl-bootstrap-reset");

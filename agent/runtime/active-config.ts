@@ -31,11 +31,11 @@ export interface ActiveConfig {
 	 * that call `current` on every use do not need to register.
 	 */
 	onReload(prepare: PrepareReload): void;
-	/** Calls `changed` whenever the certificates for the HTTPS addresses change. */
+	/** Calls `listener` whenever the certificates for the HTTPS addresses change. */
 	onHttpTls(changed: (tls: HttpTls) => void): void;
 	/**
-	 * Sets the function that adds the certificate from `auto_encrypt` to a configuration. Called with each new
-	 * certificate.
+	 * Sets the function that adds the certificate from `auto_encrypt` to a configuration, and reloads the HTTPS
+	 * certificates with it. Called with each new certificate.
 	 */
 	certify(withCertificate: (config: RuntimeConfig) => RuntimeConfig): void;
 	/**
@@ -64,7 +64,7 @@ export function createActiveConfig(
 	let certificateCount = 0;
 	const tlsListeners: ((tls: HttpTls) => void)[] = [];
 
-	// A reload cannot enable script checks.
+	// Script checks follow the initial configuration, so that a reload cannot enable them.
 	function* load(config: RuntimeConfig): Steps<LoadedConfig> {
 		return {
 			config,
@@ -83,6 +83,7 @@ export function createActiveConfig(
 	const allowed = new Promise<void>((resolve) => {
 		allowReloads = resolve;
 	});
+	// Block the queue of reloads until `allowReloads` is called.
 	void reloads.run(() => allowed);
 
 	function activate(next: LoadedConfig): void {
@@ -98,10 +99,10 @@ export function createActiveConfig(
 		const changes = preparers.map((prepare) => prepare(next));
 		for (const change of changes) await change();
 
-		// A new certificate may have arrived in the meantime.
-		activate(
-			certificateCount === certificateCountBefore ? next : { ...next, httpTls: httpTls(addCertificate(next.config)) },
-		);
+		// If a new certificate arrived while the changes were applied, `next.httpTls` is outdated and must be rebuilt.
+		const hasNewCertificate = certificateCount !== certificateCountBefore;
+		activate(hasNewCertificate ? { ...next, httpTls: httpTls(addCertificate(next.config)) } : next);
+
 		logger.setLevel(next.config.log.level, next.config.log.ofModules);
 		logWarnings(next, logger);
 		logger.info("configuration reloaded");

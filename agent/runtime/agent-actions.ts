@@ -6,6 +6,10 @@ import type { AgentsEndpoints, PendingAction } from "../endpoints/index.ts";
 import type { AgentTokens, LocalAgent } from "../local/index.ts";
 import type { LanPool } from "./pool/index.ts";
 
+// An action is a request to an agent, such as enabling maintenance mode or deregistering a service, that was made at
+// another agent. The leader queues it and notifies the target by gossip. The target then fetches the action, performs
+// it and reports the outcome.
+
 /** The minimum pause between two requests for actions, however often the agent is notified. */
 const pauseMs = 200;
 
@@ -50,7 +54,8 @@ export interface ActionDependencies {
 
 /**
  * Returns a function that fetches the actions for this agent, performs them and reports their outcomes. Call it after
- * each notification; forged or duplicate notifications do no harm.
+ * each notification. Forged or duplicate notifications do no harm, because the actions themselves always come from the
+ * servers.
  */
 export function createActionRunner(deps: ActionDependencies): () => void {
 	const { clock, logger } = deps;
@@ -109,13 +114,15 @@ async function tryAction(action: PendingAction, deps: ActionDependencies) {
 
 async function performAction(action: PendingAction, { local, tokens }: ActionDependencies): Promise<void> {
 	const { kind, serviceId, serviceName, enable, reason } = action;
+	// An action without a service applies to the node.
 	if (serviceId === "") {
 		if (kind === "deregister") throw new DiscoError("ACTION_UNKNOWN", "an agent cannot remove its own node");
 		return local.nodeMaintenance(enable, reason, tokens.forAgent());
 	}
 
 	const service = local.services().get(serviceId);
-	// The name must match too, because the servers checked the permission against the service name in the catalog.
+	// The name must match too, because the servers authorized the action for the service name in the catalog, and the ID
+	// may belong to a different service here.
 	if (service === undefined || service.content.service !== serviceName)
 		throw new DiscoError(
 			"SERVICE_UNKNOWN",
@@ -123,7 +130,7 @@ async function performAction(action: PendingAction, { local, tokens }: ActionDep
 		);
 
 	if (kind === "deregister") return local.deregisterService(serviceId);
-	// The check is written to the catalog with the same token as its service.
+	// The maintenance check is written to the catalog with the same token as its service.
 	const token = service.token || (service.source === "file" ? tokens.forFileRegistrations() : "");
 	return local.serviceMaintenance(serviceId, enable, reason, token);
 }

@@ -20,7 +20,7 @@ export interface AgentContext {
 	readonly tokens: AgentTokens;
 	readonly clock: Clock;
 	readonly random: Random;
-	/** The programs that use this agent. Undefined with `-compat`. */
+	/** Records which programs use this agent. Undefined with `-compat`. */
 	readonly consumers: ConsumerLog | undefined;
 	readonly metrics: Metrics<AgentMetricName>;
 	/** Schedules the requests from clients and other agents. */

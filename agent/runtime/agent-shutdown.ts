@@ -2,13 +2,13 @@ import type { AgentContext } from "./agent-context.ts";
 import { closeAll, waitAtMost } from "./closers.ts";
 import type { OwnDatacenter } from "./own-datacenter.ts";
 
-/** The ways to shut down a running agent. */
+/** The operations that shut down a running agent. */
 export interface AgentShutdown {
-	/** Leaves the pool and stops the agent. */
+	/** Leaves the gossip pool and stops the agent. */
 	leave(): Promise<void>;
 	/**
-	 * Works like `leave`, but resolves as soon as the other members know that this agent has left, while the HTTP API can
-	 * still send its response.
+	 * Works like `leave`, but resolves as soon as the other members know that this agent has left, and stops the agent
+	 * shortly afterwards. That gives the HTTP API time to respond to `/v1/agent/leave`.
 	 */
 	leaveOverHttp(): Promise<void>;
 	/** Resolves when the agent has left and everything is closed. */
@@ -17,7 +17,10 @@ export interface AgentShutdown {
 	close(): Promise<void>;
 }
 
-/** Limits the time for closing. Anything that is still open after that is closed when the process exits. */
+/**
+ * Limits how long the agent waits for its components to close. Anything that is still open after that is closed when
+ * the process exits.
+ */
 const closeMsMax = 10_000;
 /** The time allowed for sending the response to `/v1/agent/leave` before the agent closes its connections. */
 const leaveResponseMs = 50;

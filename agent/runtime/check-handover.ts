@@ -9,27 +9,32 @@ import { handedChecksFile as fileName, readEdgeStart } from "../../lib/process/e
 import type { LocalCheck, LocalStore, RunningLocalAgent } from "../local/index.ts";
 import type { AgentContext } from "./agent-context.ts";
 
-// A restarted agent treats its checks and containers as critical until they have been probed again. After a handover or
-// crash in disco-edge, that would take healthy instances out of all balancers, so each agent saves the statuses for its
-// successor.
+// A restarted agent treats its checks and containers as critical until they have been probed again. In the disco-edge
+// image, the balancer keeps serving while the agent is replaced or restarts after a crash, so that would take healthy
+// instances out of all balancers. Each agent therefore saves its check statuses in a file for the next agent.
 
 type Statuses = ReadonlyMap<string, LocalCheck["current"]["status"]>;
 
+/** Statuses that were saved at a clean shutdown are ignored after this time. */
 const ageMsMax = 60_000;
 /** Changes within this time are combined into one write. */
 const saveDelayMs = 100;
 
-/** In disco-edge, saves the statuses whenever they change. Returns a function that saves them one last time. */
+/**
+ * In disco-edge, saves the statuses whenever they change; elsewhere, does nothing. Returns a function that saves them
+ * one last time at shutdown.
+ */
 export function startCheckHandover(
 	{ config, clock, logger }: AgentContext,
 	local: RunningLocalAgent,
 ): () => Promise<void> {
 	if (readEdgeStart(process.env) === undefined) return async () => {};
+
 	const writes = new InOrder();
 	let saved: string | undefined;
 	let timer: Timer | undefined;
 
-	const save = async (isRunning: boolean) => {
+	const save = async ({ isRunning }: { readonly isRunning: boolean }) => {
 		const statuses = [...local.checks().values()].map(({ current }) => [current.checkId, current.status]);
 		if (isRunning && JSON.stringify(statuses) === saved) return;
 
@@ -37,11 +42,12 @@ export function startCheckHandover(
 		await nodeDisk.writeAtomic(join(config.dataDir, fileName), Buffer.from(text), 0o600);
 		saved = JSON.stringify(statuses);
 	};
+
 	const logFailure = (error: unknown) => logger.warn(`failed to write ${fileName}`, { error: errorMessage(error) });
 	const saveSoon = () => {
 		timer ??= clock.after(saveDelayMs, () => {
 			timer = undefined;
-			writes.run(() => save(true)).catch(logFailure);
+			writes.run(() => save({ isRunning: true })).catch(logFailure);
 		});
 	};
 
@@ -50,13 +56,14 @@ export function startCheckHandover(
 	return () => {
 		unsubscribe();
 		timer?.cancel();
-		return writes.run(() => save(false));
+		return writes.run(() => save({ isRunning: false }));
 	};
 }
 
 /**
- * Returns a store whose probed checks start with the statuses that the previous agent saved, and whether all of that
- * agent's containers were confirmed.
+ * Wraps the store so that probed (non-TTL) checks start with the statuses that the previous agent saved. `isConfirmed`
+ * says whether the previous agent had confirmed that all of its containers are still running; if so, this agent can
+ * trust them too.
  */
 export async function withInheritedStatuses(
 	context: AgentContext,
@@ -86,11 +93,15 @@ async function readSavedStatuses({ config, clock }: AgentContext): Promise<Statu
 	if (start === undefined) return undefined;
 
 	const path = join(config.dataDir, fileName);
+	// On a fresh start nothing was serving, so any saved statuses are outdated.
 	if (start === "fresh") await rm(path, { force: true });
 	const bytes = await nodeDisk.read(path);
 	if (bytes === undefined) return undefined;
 
 	const { savedAtMs, isRunning, statuses } = JSON.parse(Buffer.from(bytes).toString());
-	// If the agent crashed, its file was up to date until the crash, however long ago it was written.
-	return isRunning || Math.abs(clock.nowMs() - savedAtMs) < ageMsMax ? new Map(statuses) : undefined;
+
+	// If the file still says `isRunning`, the agent crashed. Its statuses were then up to date until the crash, however
+	// long ago the file was written.
+	const isUsable = isRunning || Math.abs(clock.nowMs() - savedAtMs) < ageMsMax;
+	return isUsable ? new Map(statuses) : undefined;
 }

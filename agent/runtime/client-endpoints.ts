@@ -39,7 +39,10 @@ export function clientEndpoints(deps: {
 	readonly logger: Logger;
 	readonly sendEvent: (event: UserEvent) => void;
 	readonly eventAudience: EventAudience;
-	/** Records the permissions that tokens use at this agent without a matching rule, if `observesUses` is true. */
+	/**
+	 * Collects the permissions that tokens use at this agent without a matching rule. It is filled only if `observesUses`
+	 * returns true.
+	 */
 	readonly uses: UseLog;
 }): ClientConnection {
 	const { config, pool, clock, random, network, logger } = deps;
@@ -108,6 +111,10 @@ export function clientEndpoints(deps: {
 /** The permissions of every request while ACLs are disabled. */
 const unrestricted = { accessorId: "", permissions: allowAll };
 
+/**
+ * Wraps a source of permissions so that it records the permissions that are used without a matching rule, if the
+ * configuration calls for that.
+ */
 function withUseRecording(source: PermissionsSource, acl: AclConfig, uses: UseLog): PermissionsSource {
 	if (!observesUses(acl)) return source;
 
@@ -115,6 +122,7 @@ function withUseRecording(source: PermissionsSource, acl: AclConfig, uses: UseLo
 	const observe = createPermissionsObserver(uses, countsOnly);
 	return {
 		permissionsOf(secret) {
+			// While denials are only counted, an unknown token must not fail the request, so it is treated as anonymous.
 			const found = countsOnly ? orAnonymous(source, secret) : source.permissionsOf(secret);
 			return found instanceof Promise ? found.then(observe) : observe(found);
 		},

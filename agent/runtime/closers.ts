@@ -19,8 +19,8 @@ export async function closeAll(opened: Closer[], logger: Logger): Promise<void> 
 }
 
 /**
- * Resolves when `work` settles, or after `ms` at the latest. Errors are ignored, because they have already been logged
- * or the work is retried elsewhere.
+ * Resolves when `work` settles, or after `timeoutMs` at the latest. A rejection is ignored, so use this only for work
+ * that logs its own errors or is retried elsewhere.
  */
 export async function waitAtMost(work: Promise<unknown>, ms: number): Promise<void> {
 	let timer: NodeJS.Timeout | undefined;

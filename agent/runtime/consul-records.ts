@@ -11,10 +11,11 @@ import {
 
 type Fields = Readonly<Record<string, unknown>>;
 
+/** The content of a file in which Consul stores a check. */
 interface CheckFile {
 	readonly Token: string;
 	readonly Check: Fields;
-	/** Null for maintenance checks. */
+	/** The definition of the check's probe; null for maintenance checks. */
 	readonly ChkType: Fields | null;
 }
 
@@ -51,6 +52,7 @@ export const consulRecords: ForeignRecords = {
 	check(file) {
 		const { Token: token, Check, ChkType } = file as CheckFile;
 		const { CheckID, Name, ServiceID, ServiceName, ServiceTags, Notes, Status } = Check;
+		// Drop the fields for Consul's service mesh proxies.
 		const { ProxyHTTP: _, ProxyGRPC: __, ...type } = ChkType ?? {};
 		const fields = { ...type, CheckID, Name, ServiceID, Notes, Status };
 
@@ -84,6 +86,7 @@ function withoutEmpty(fields: Fields): Fields {
 		value === undefined ||
 		value === "" ||
 		value === 0 ||
+		// `H2PingUseTLS` defaults to true, so an explicit false must be kept.
 		(value === false && name !== "H2PingUseTLS");
 
 	return Object.fromEntries(Object.entries(fields).filter(([name, value]) => !isEmpty(name, value)));

@@ -1,4 +1,5 @@
-/** Serves DNS and the HTTP API on Docker's gateway address if DISCO_FOR_CONTAINERS requests them. */
+// Serves DNS and the HTTP API to containers, on Docker's gateway address, if `DISCO_FOR_CONTAINERS` requests them.
+
 import { getServers } from "node:dns";
 import { memoizeByObject } from "../../lib/collections/memoize.ts";
 import type { Address, Clock } from "../../lib/env/index.ts";
@@ -13,30 +14,38 @@ import type { AgentContext } from "./agent-context.ts";
 const dnsPort = 53;
 const httpPort = 8500;
 /**
- * How long the kernel's routes are cached. Docker takes longer than this to start the first container on a new network.
+ * How long the kernel's routing table is cached. Docker takes longer than this to start the first container on a new
+ * network, so the cache never causes that container to be rejected.
  */
 const routesAgeMsMax = 100;
 
-/** Returns the additional address of the HTTP API, if any. Fails with `OPTION_INVALID`. */
+/**
+ * Returns the additional address on which the HTTP API serves containers, or an empty list. Fails with
+ * `OPTION_INVALID`.
+ */
 export function containerHttpAddresses({ config, clock }: AgentContext): readonly HttpListenAddress[] {
 	const wanted = readForContainers(process.env);
 	if (wanted?.http !== true) return [];
+
 	if (!config.acl.enabled || config.acl.defaultPolicy !== "deny")
 		throw forContainersError(
 			"http requires access control that denies by default; otherwise any container could change anything",
 		);
 
 	const { addresses, port } = config.http;
-	if (port === httpPort && addresses.some((host) => [wanted.gateway, "0.0.0.0", "::"].includes(host)))
+	const coversGateway = (host: string) => [wanted.gateway, "0.0.0.0", "::"].includes(host);
+	if (port === httpPort && addresses.some(coversGateway))
 		throw forContainersError(
-			`the API already listens on ${wanted.gateway} for all clients; remove either http or -client`,
+			`the API already listens on ${wanted.gateway} for all clients; remove http from this variable, or remove the -client option`,
 		);
+
 	return [{ host: wanted.gateway, port: httpPort, admits: containersOnly(clock) }];
 }
 
 /**
- * Starts a second DNS server for containers, so that the agent does not start forwarding queries on its other
- * addresses. Fails with `OPTION_INVALID`, or with any error of `start`.
+ * Starts a second DNS server for containers, which forwards queries for other domains to the machine's name servers. It
+ * is separate so that the agent does not start forwarding queries on its other addresses too. Fails with
+ * `OPTION_INVALID`, or with any error of the server's `start`.
  */
 export async function openContainerDns(
 	{ config, clock, opened }: AgentContext,
@@ -44,6 +53,7 @@ export async function openContainerDns(
 ): Promise<void> {
 	const wanted = readForContainers(process.env);
 	if (wanted?.dns !== true) return;
+
 	const { gateway } = wanted;
 
 	const recursors = machineResolvers(gateway);
@@ -61,14 +71,14 @@ export async function openContainerDns(
 	await server.start().catch((error: unknown) => {
 		if (errorCode(error) !== "ADDRESS_IN_USE") throw error;
 		throw forContainersError(
-			`another DNS server is listening on ${gateway}:${dnsPort}; bind that server to other addresses, or remove dns`,
+			`another DNS server is listening on ${gateway}:${dnsPort}; bind that server to other addresses, or remove dns from this variable`,
 		);
 	});
 }
 
 /**
- * Returns the machine's name servers, except the gateway. With "dns" in Docker's daemon.json, the gateway is this
- * container's name server too, and queries would loop.
+ * Returns the name servers in /etc/resolv.conf, except the gateway. If Docker's daemon.json sets "dns" to the gateway,
+ * the agent's own container lists it too, and forwarding to it would create a loop.
  */
 function machineResolvers(gateway: string): readonly Address[] {
 	return getServers()
@@ -77,8 +87,8 @@ function machineResolvers(gateway: string): readonly Address[] {
 }
 
 /**
- * Returns a filter that admits only clients on a Docker bridge. The listen address alone is not enough, because Linux
- * accepts packets for the gateway on every interface.
+ * Returns a filter that admits only clients on a Docker bridge network. Listening on the gateway address is not enough
+ * to exclude others, because Linux accepts packets for that address on every interface.
  */
 function containersOnly(clock: Clock): (client: string) => boolean {
 	let isBridged = createBridgeCheck();

@@ -51,13 +51,14 @@ export async function openDataDir(
 	}
 }
 
-/** The directories with registrations, which can be recreated, and the directories that a server cannot do without. */
+/** The directories with registrations. They can be recreated, because services can be registered again. */
 const replaceableDirs = ["services", "checks", "checks/state"];
+/** The directories that cannot be recreated. */
 const requiredDirs = ["serf", "raft"];
 
 /**
  * Checks that the subdirectories are not files, because repairing the file system after a crash can turn a directory
- * into a file.
+ * into a file. For a replaceable directory, the file is moved aside; for a required one, this function fails.
  */
 async function requireDirs(path: string, logger: Logger): Promise<void> {
 	for (const name of [...replaceableDirs, ...requiredDirs]) {
@@ -105,6 +106,7 @@ async function loadNodeId(
 	}
 
 	if (configuredId === "" && storedId !== "") return storedId;
+
 	const recoveredId = configuredId === "" ? await recoverId() : undefined;
 	const id = configuredId !== "" ? configuredId : (recoveredId ?? uuid(nodeRandom));
 	if (id === storedId) return id;

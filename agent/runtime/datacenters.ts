@@ -20,6 +20,7 @@ export function openDatacenters(deps: {
 	readonly random: Random;
 	/** Returns the network for connections to servers of a datacenter. */
 	readonly networkTo: (datacenter: string) => Network;
+	/** Maps a request's token to the token that is sent to other datacenters. */
 	readonly tokenElsewhere: (token: string) => string;
 	readonly logger: Logger;
 }): DatacenterEndpoints {
@@ -37,6 +38,7 @@ export function openDatacenters(deps: {
 		return serversInAllDatacenters(wan.members())
 			.filter(({ status }) => status !== "left")
 			.map((server) => ({
+				// Members of the WAN pool are named `node.datacenter`.
 				node: server.name.endsWith(`.${server.datacenter}`)
 					? server.name.slice(0, -server.datacenter.length - 1)
 					: server.name,
@@ -66,7 +68,10 @@ export function openDatacenters(deps: {
 	});
 }
 
-/** The coordinate of a node before any measurement: Serf's initial values. */
+/**
+ * The network coordinate of a node before any round-trip time has been measured. The values are the defaults of Serf,
+ * Consul's gossip library.
+ */
 const origin: Coordinate = Object.freeze({
 	vec: Object.freeze(Array<number>(8).fill(0)),
 	error: 1.5,

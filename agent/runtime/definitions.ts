@@ -22,8 +22,9 @@ export interface Definitions {
 }
 
 /**
- * Parses and completes the services, checks and watches of the configuration. `scriptChecks` says whether checks may
- * run commands. Fails with the same error codes as a registration, and the message identifies the definition.
+ * Parses the services, checks and watches of the configuration, and fills in their defaults. `scriptChecks` says
+ * whether checks may run commands. Fails with the same error codes as a registration, and the message identifies the
+ * definition.
  */
 export function* parseDefinitions(config: RuntimeConfig, scriptChecks: boolean): Steps<Definitions> {
 	const rules: RegistrationRules = { source: "file", lenient: true, scriptChecks };
@@ -53,7 +54,8 @@ export function* parseDefinitions(config: RuntimeConfig, scriptChecks: boolean):
  * checks, because another file may enable them.
  */
 export function checkDefinitions(config: RuntimeConfig): void {
-	withoutPause(parseDefinitions(config, true));
+	const allowScriptChecks = true;
+	withoutPause(parseDefinitions(config, allowScriptChecks));
 }
 
 /**
@@ -61,8 +63,8 @@ export function checkDefinitions(config: RuntimeConfig): void {
  * earlier configuration and are no longer defined; with `dropApi`, it also removes those that were registered over
  * HTTP.
  *
- * At startup, it does not wait for the catalog, because the agent has not joined its servers yet. A reload waits once,
- * for all changes.
+ * A reload resolves after all changes have been written to the catalog. At startup it does not wait for that, because
+ * the agent has not joined its servers yet.
  */
 export async function applyDefinitions(
 	local: RunningLocalAgent,
@@ -78,8 +80,8 @@ async function register(
 	definitions: Definitions,
 	reload: { readonly dropApi: boolean } | undefined,
 ): Promise<void> {
-	// Do not yield at startup, because anti-entropy would delete the services that are not registered yet from the
-	// catalog.
+	// A reload yields to the event loop between registrations. Startup must not, because a catalog sync (anti-entropy)
+	// could then run and delete the services that have not been registered again yet.
 	const pause = reload === undefined ? () => undefined : slicePauses(nodeClock);
 	if (reload !== undefined) {
 		const keep = {
@@ -105,6 +107,7 @@ const rethrowWithName = (kind: string, name: string) => (error: unknown) => {
 	throw addDefinitionName(error, kind, name);
 };
 
+/** Runs `build`, and adds the definition's kind and name to any error that it throws. */
 function withNamedErrors<Value>({ name, id }: { name?: string; id?: string }, kind: string, make: () => Value): Value {
 	try {
 		return make();

@@ -6,6 +6,8 @@ import { hash } from "node:crypto";
  */
 export function derivedNodeId(datacenter: string, nodeName: string): string {
 	const hex = hash("sha256", `disco node\n${datacenter}\n${nodeName.toLowerCase()}`, "hex");
+	// The UUID format fixes the top two bits of this digit to 10 (the variant), and the first digit of the third group to
+	// the version.
 	const variant = ((Number.parseInt(hex.slice(16, 17), 16) & 0x3) | 0x8).toString(16);
 	return [
 		hex.slice(0, 8),

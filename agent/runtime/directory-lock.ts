@@ -24,7 +24,7 @@ export interface DirectoryLock {
 	 * with the same errors as `lockDir`.
 	 */
 	renew(): Promise<void>;
-	/** May be called several times. */
+	/** Releases the lock. May be called several times. */
 	release(): void;
 }
 
@@ -64,8 +64,8 @@ export async function lockDir(path: string): Promise<DirectoryLock> {
 			return false;
 		},
 		async renew() {
-			// The operating system would reject a second lock on the same directory, even from the process that holds the
-			// first one.
+			// Acquire a new flock only if the directory was replaced. The operating system would reject a second lock on the
+			// same directory, even from the process that holds the first one.
 			if (descriptor === undefined || !isSameDir(descriptor, path)) {
 				const next = await acquireSystemLock(path, file);
 				unlock();
@@ -146,6 +146,7 @@ function releaseLock(file: string, text: string): void {
 function isRunning(holder: LockHolder): boolean {
 	if (holder.pid === process.pid || !isSameMachine(holder)) return false;
 
+	// Signal 0 only tests whether the process exists. EPERM means that it exists but belongs to another user.
 	try {
 		process.kill(holder.pid, 0);
 	} catch (error) {
@@ -155,13 +156,15 @@ function isRunning(holder: LockHolder): boolean {
 	const { state, started } = processStat(holder.pid);
 	// A zombie has exited, but its parent has not read its exit code yet.
 	if (state === "Z" || state === "X") return false;
+	// A different start time means that another process has reused the ID. If either time is unknown, assume that the
+	// holder is running.
 	return started === "" || holder.started === "" || started === holder.started;
 }
 
 /**
- * Returns whether a lock's process ID belongs to this machine. Without /proc (on a Mac) it always assumes so, because a
- * Mac gets its host name from the network, and that name may change while an agent is running. Containers, which may
- * share a directory, do have /proc.
+ * Returns whether the lock's holder ran on this machine, by comparing host names. Without /proc (on a Mac) it always
+ * returns true, because a Mac gets its host name from the network, and that name may change while an agent is running.
+ * Containers, which may share a directory, do have /proc, so they are still told apart.
  */
 function isSameMachine(holder: LockHolder): boolean {
 	return !existsSync("/proc/self/stat") || holder.host === hostname();
@@ -174,7 +177,8 @@ function isSameMachine(holder: LockHolder): boolean {
 function processStat(pid: number): { readonly state: string; readonly started: string } {
 	try {
 		const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
-		// The second field, the name, is in parentheses and may contain spaces.
+		// The second field, the name, is in parentheses and may contain spaces, so split after it. `fields[0]` is then
+		// field 3.
 		const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
 		return { state: fields[0] ?? "", started: fields[19] ?? "" };
 	} catch {

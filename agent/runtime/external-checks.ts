@@ -35,30 +35,34 @@ interface Dependencies {
 }
 
 /**
- * Runs the health checks for services added with `disco routes add` while this server is the leader, so that the checks
- * do not depend on any one machine. Returns a function that stops them.
+ * Runs TCP health checks for the services that were added with `disco routes add`, which have no agent of their own.
+ * Only the current leader runs them, so that the checks do not depend on any one machine. Returns a function that stops
+ * them.
  */
 export function checkExternalServices({ endpoints, leads, clock, logger }: Dependencies): () => void {
 	const controller = new AbortController();
 	const { signal } = controller;
 	setMaxListeners(2 * concurrentProbesMax, signal);
 
-	void (async () => {
-		for (
-			await pause(intervalMs, clock, signal);
-			!signal.aborted;
-			await pause(untilBeatMs(intervalMs, clock), clock, signal)
-		) {
-			if (!leads()) continue;
-			await checkAll(endpoints(), signal).catch((error: unknown) => {
-				if (!signal.aborted) logger.warn("failed to check the hosts outside Docker", { error: errorMessage(error) });
-			});
+	async function checkPeriodically(): Promise<void> {
+		await pause(intervalMs, clock, signal);
+
+		while (!signal.aborted) {
+			if (leads()) {
+				await checkAll(endpoints(), signal).catch((error: unknown) => {
+					if (!signal.aborted) logger.warn("failed to check the hosts outside Docker", { error: errorMessage(error) });
+				});
+			}
+			await pause(untilBeatMs(intervalMs, clock), clock, signal);
 		}
-	})();
+	}
+
+	void checkPeriodically();
 
 	return () => controller.abort();
 }
 
+/** Probes every service on the external node, and writes the statuses that have changed to the catalog. */
 async function checkAll({ catalog, health }: Endpoints, signal: AbortSignal): Promise<void> {
 	const { value: found } = await catalog.node(externalNode, readOptions);
 	if (found === undefined) return;
@@ -85,7 +89,8 @@ async function checkAll({ catalog, health }: Endpoints, signal: AbortSignal): Pr
 		);
 	};
 
-	// An imported route that only redirects or rejects requests has no port.
+	// Skip services without a port, such as imported routes that only redirect or reject requests. The workers share one
+	// iterator, so each service is probed once.
 	const queue = [...found.services.values()].filter(({ port }) => port > 0).values();
 	const worker = async () => {
 		for (const service of queue) await check(service);

@@ -8,7 +8,9 @@ import type { DirectoryLock } from "./directory-lock.ts";
 /** The pause between two checks of the directory. */
 const checkIntervalMs = 5_000;
 
-/** Small files that the agent writes and never deletes. Their content is kept in memory. */
+/**
+ * Small files that the agent writes and never deletes. Their content is kept in memory, so that they can be restored.
+ */
 const cachedFiles = [
 	"node-id",
 	"raft-id",
@@ -23,8 +25,8 @@ const cachedFiles = [
 ] as const;
 
 /**
- * Deleting or replacing any guarded file changes the ctime of one of these paths. The snapshot is listed because it
- * grows in place.
+ * Deleting or replacing any guarded file changes the ctime of one of these paths, so most checks only need to stat
+ * them. `serf/local.snapshot` is listed itself, because appending to a file does not change its directory's ctime.
  */
 const watchedPaths = [".", "cluster", "serf", "serf/local.snapshot", "raft", "services", "checks"];
 /** While none of these paths changes, only one in this many checks reads the files. */
@@ -53,8 +55,8 @@ export interface GuardDependencies {
 
 /**
  * Periodically checks whether files in the data directory were deleted while the agent is running, and rewrites them
- * from memory. The agent would not notice such a loss otherwise, because the operating system keeps deleted files until
- * they are closed, and everything would be lost at the next start.
+ * from memory. Such a loss would otherwise go unnoticed, because open files remain usable after they are deleted, and
+ * everything would be gone at the next start.
  */
 export function guardDataDir(deps: GuardDependencies): {
 	readonly check: () => Promise<void>;
@@ -68,6 +70,7 @@ export function guardDataDir(deps: GuardDependencies): {
 	let wasMissing = false;
 	let timer: Timer | undefined;
 	let isStopped = false;
+	/** A fingerprint of the lock and the watched paths, and how many checks in a row have found it unchanged. */
 	let seen = { version: "", repeats: 0 };
 
 	/**
@@ -111,6 +114,8 @@ export function guardDataDir(deps: GuardDependencies): {
 	async function restoreRegistrations(): Promise<string[]> {
 		const countBefore = deps.registrationCount();
 		const lists = await Promise.all(["services", "checks"].map((name) => disk.list(join(dir, name))));
+		// The count is undefined while registrations are changing. It is then treated as 0, so that nothing counts as
+		// missing.
 		const count = Math.min(countBefore ?? 0, deps.registrationCount() ?? 0);
 		const isMissing = lists.flat().filter(isRegistration).length < count;
 
@@ -151,8 +156,9 @@ export function guardDataDir(deps: GuardDependencies): {
 	}
 
 	/**
-	 * Reads the files twice after each change, because timestamps are coarse and a loss of registrations must be
-	 * confirmed by a second check.
+	 * Runs the full check only when needed. After a change it runs twice in a row, because timestamps are too coarse to
+	 * reveal a second change in quick succession, and because a loss of registrations must be confirmed by a second
+	 * check.
 	 */
 	async function checkIfChanged(): Promise<void> {
 		const results = await Promise.allSettled([
@@ -162,7 +168,10 @@ export function guardDataDir(deps: GuardDependencies): {
 		const version = results.map((result) => (result.status === "fulfilled" ? result.value : "failed")).join();
 		seen = { version, repeats: version === seen.version ? seen.repeats + 1 : 0 };
 
-		if (seen.repeats === 1 || seen.repeats % checksPerFullRead === 0 || wasMissing || lastError !== "") await check();
+		// `repeats` is 0 right after a change, so the periodic condition covers the first of the two runs.
+		const isDue = seen.repeats === 1 || seen.repeats % checksPerFullRead === 0;
+		const hasOpenProblem = wasMissing || lastError !== "";
+		if (isDue || hasOpenProblem) await check();
 	}
 
 	function checkAndReschedule(): void {

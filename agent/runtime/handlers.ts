@@ -92,8 +92,10 @@ function ownAddress(listening: HttpListenAddress): string {
 function ownTls({ tls: { https } }: RuntimeConfig) {
 	const { caFile, caFolder, certFile, keyFile } = https;
 	const serverName = certFile === "" ? undefined : firstDnsName(certFile);
+	const trustsOwnCertificate = caFile === "" && caFolder === "" && certFile !== "";
+
 	return {
-		...(caFile === "" && caFolder === "" && certFile !== "" ? { caFile: certFile } : {}),
+		...(trustsOwnCertificate ? { caFile: certFile } : {}),
 		...(caFile === "" ? {} : { caFile }),
 		...(caFolder === "" ? {} : { caFolder }),
 		...(certFile === "" || keyFile === "" ? {} : { certFile, keyFile }),
@@ -103,7 +105,8 @@ function ownTls({ tls: { https } }: RuntimeConfig) {
 
 /**
  * Returns the first DNS name of a certificate, from a text such as
- * `DNS:server.dc1.consul, DNS:localhost, IP Address:127.0.0.1`.
+ * `DNS:server.dc1.consul, DNS:localhost, IP Address:127.0.0.1`. A wildcard is replaced with the label `any`, to get a
+ * name that it matches.
  */
 function firstDnsName(certFile: string): string | undefined {
 	const { subjectAltName = "" } = new X509Certificate(readFileSync(certFile));

@@ -6,9 +6,9 @@ import type { Endpoints } from "../endpoints/index.ts";
 import type { StateEngine } from "./state-engine.ts";
 
 /**
- * Writes the configured KV history rules to the state whenever this server becomes the leader. It also does so after a
- * restore, because a snapshot brings its own rules (or none, if it comes from Consul). Returns a function that writes
- * the rules again.
+ * Writes the KV history rules (`kv_history`), which say how many revisions of which keys to keep, to the state whenever
+ * this server becomes the leader. It also does so after a restore, because a snapshot brings its own rules (or none, if
+ * it comes from Consul). Returns a function that writes the rules again.
  */
 export function applyHistoryRules(
 	config: RuntimeConfig,
@@ -24,7 +24,10 @@ export function applyHistoryRules(
 
 	async function apply(): Promise<void> {
 		const hasRules = store.kvHistoryRules().length > 0;
-		const rules = config.kvHistory ?? (hasRules || config.compat ? undefined : defaultHistoryRules);
+		// Without configured rules, keep the stored ones. If there are none either, use the defaults, except with
+		// `-compat`.
+		const fallbackRules = hasRules || config.compat ? undefined : defaultHistoryRules;
+		const rules = config.kvHistory ?? fallbackRules;
 		if (rules === undefined || leadership?.leads() === false) return;
 
 		await kv
@@ -33,7 +36,7 @@ export function applyHistoryRules(
 	}
 
 	leadership?.observe(() => void apply());
-	// Observers must not write until the restore has finished.
+	// Defer the write, because observers are called during the restore and must not write until it has finished.
 	store.observe({ restored: () => void clock.after(0, () => void apply()) });
 	return apply;
 }

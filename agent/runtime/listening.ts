@@ -3,8 +3,8 @@ import type { ListenConfig, RuntimeConfig } from "../config/index.ts";
 import type { HttpConfig, HttpListenAddress, HttpTls } from "../http/index.ts";
 
 /**
- * Returns all addresses of the HTTP API, HTTP before HTTPS. Disabling a port also disables its Unix sockets, as in
- * Consul.
+ * Returns all addresses of the HTTP API, HTTP before HTTPS. A negative port disables the interface, including its Unix
+ * sockets, as in Consul.
  */
 function listenAddresses({ http, https, socketPermissions }: RuntimeConfig): readonly HttpListenAddress[] {
 	const expand = ({ addresses, port }: ListenConfig) =>
@@ -31,7 +31,9 @@ export function dnsAddresses(config: RuntimeConfig): readonly { readonly host: s
  * with `TLS_FILE_INVALID`.
  */
 export function httpTls({ tls, httpSettings, autoEncrypt }: RuntimeConfig): HttpTls {
-	const texts = autoEncrypt !== undefined && tls.https.certFile === "" ? tls.internalRpc.texts : undefined;
+	const usesAutoEncrypt = autoEncrypt !== undefined && tls.https.certFile === "";
+	const texts = usesAutoEncrypt ? tls.internalRpc.texts : undefined;
+
 	return {
 		files: readTlsFiles(texts === undefined ? tls.https : { ...tls.https, texts }),
 		verifyIncoming: tls.https.verifyIncoming,

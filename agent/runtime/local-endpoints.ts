@@ -19,8 +19,13 @@ export interface LocalEndpoints {
 	reconfigure(config: RuntimeConfig): boolean;
 }
 
+/**
+ * Creates the endpoints for this server's own state. If the server starts without ACLs, `reconfigure` can add the ACL
+ * endpoints later.
+ */
 export function openLocalEndpoints(deps: ServerDependencies, core: ServerCore, common: CommonClock): LocalEndpoints {
 	let settings = buildAclSettings(deps, core, deps.config);
+	// `createEndpoints` passes this factory for the ACL endpoints to `offerAcl` before it returns.
 	let openAcl: (given: AclSettings) => AclEndpoints;
 	let own = createEndpoints(deps, core, common, {
 		...(settings === undefined ? {} : { acl: settings }),

@@ -11,8 +11,8 @@ import type { RuntimeConfig } from "../config/index.ts";
 const fileName = "raft-id";
 
 /**
- * Checks that the data directory is consistent with this server's last run. Call the returned `begun` to record that
- * the server has a log. It fails with:
+ * Checks that the data directory is consistent with this server's last run. Once the server has created its Raft log,
+ * call the returned `recordLogCreated`, so that later runs can detect the log's loss. The check fails with:
  *
  * - `LOG_MISSING` if the server's log is gone. The server would otherwise silently start a new cluster, or vote twice
  *   in one term, which could lead to two leaders.
@@ -25,6 +25,7 @@ export async function requireLog(
 	server: Pick<RuntimeConfig, "datacenter" | "identity"> & { readonly nodeId: string },
 ): Promise<{ readonly begun: () => Promise<void> }> {
 	const { nodeId, datacenter, identity } = server;
+	// A cluster that was secure from the start has no stage. One that is secured in stages counts once ACLs are enforced.
 	const isSecure =
 		identity !== undefined && (identity.stage === undefined || includesStage(identity.stage, "enforced"));
 	const file = join(dataDir, fileName);

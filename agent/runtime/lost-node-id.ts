@@ -7,8 +7,8 @@ import type { RuntimeConfig } from "../config/index.ts";
 import { type Server, storedServers } from "../raft/index.ts";
 
 /**
- * Recovers the ID of a server that has lost its `node-id` file from its Raft log. With a different ID, the server would
- * run but never become a voter. Returns undefined if it has no log, because a new ID is safe in that case.
+ * Recovers a server's ID from its Raft log after its `node-id` file was lost. With a different ID, the server would run
+ * but never become a voter. Returns undefined if the agent has no log, because a new ID is safe in that case.
  *
  * Fails with `DATA_FOLDER_UNUSABLE` if the log lists several servers and this one cannot be identified by its address.
  */
@@ -25,6 +25,10 @@ export async function recoverNodeId(config: RuntimeConfig, logger: Logger): Prom
 	);
 }
 
+/**
+ * Returns the ID of the only server in the list, or else of the only one with this address. `file` is used in the error
+ * message.
+ */
 export function findOwnServerId(servers: readonly Server[], address: string, file: string): string | undefined {
 	if (servers.length <= 1) return servers[0]?.id;
 

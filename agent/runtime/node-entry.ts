@@ -19,14 +19,17 @@ export function nodeIdentity(config: RuntimeConfig, nodeId: string): NodeIdentit
 	};
 }
 
-/** Returns the configured metadata plus the entries that the agent adds. Consul has added the version since 1.16. */
+/**
+ * Returns the configured node metadata plus the entries that the agent adds. Consul has added `consul-version` only
+ * since 1.16, so it is omitted with `-compat`.
+ */
 export function nodeMeta({ nodeMeta: configured, compat }: RuntimeConfig): Readonly<Record<string, string>> {
 	return { ...configured, "consul-network-segment": "", ...(compat ? {} : { "consul-version": apiVersion }) };
 }
 
 /**
- * The check that gossip updates for each member. A server that keeps its state in memory registers it itself. The texts
- * match Consul's.
+ * The check that reports whether a node is alive in gossip. The leader normally maintains it, but a server that keeps
+ * its state only in memory registers its own. The texts match Consul's.
  */
 export const serfHealth: CheckContent = Object.freeze({
 	...emptyCheck,
@@ -82,8 +85,8 @@ function serviceOfServer({
 /** Returns this agent as a member of the gossip pool, with the tags that Consul uses. */
 export function ownMember(config: RuntimeConfig, nodeId: string): AgentMemberRecord {
 	const common = {
-		// Consul's clients read only the part before the first colon. Disco's servers recognize each other by the last
-		// part.
+		// Consul's agents read only the version before the first colon. Disco's servers recognize each other by the
+		// `:disco` suffix.
 		build: `${apiVersion}:${programVersion}:disco`,
 		dc: config.datacenter,
 		...incarnationTags(config.identity?.incarnation),
@@ -99,12 +102,14 @@ export function ownMember(config: RuntimeConfig, nodeId: string): AgentMemberRec
 	const server = {
 		acls: config.acl.enabled ? "1" : "0",
 		...(config.bootstrap ? { bootstrap: "1" } : {}),
-		// A development agent has no other servers, so it keeps the same tags as Consul.
+		// The version of the data format, for the other servers. A development agent has no other servers, so it omits the
+		// tag and keeps the same tags as Consul.
 		...(config.dev ? {} : { disco_data: String(dataFormat) }),
 		...(config.engine === undefined ? {} : { disco_engine: "etcd" }),
 		...(config.bootstrapExpect > 0 ? { expect: String(config.bootstrapExpect) } : {}),
 		// `nonvoter` is for servers older than Consul 1.9.
 		...(config.cluster.readReplica ? { nonvoter: "1", read_replica: "1" } : {}),
+		// Consul's feature flags for federation states and service intentions.
 		ft_fs: "1",
 		ft_si: "1",
 		port: String(config.ports.server),

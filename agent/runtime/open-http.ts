@@ -53,6 +53,7 @@ export async function openHttp(context: AgentContext, deps: HttpDependencies): P
 	const audit = config.audit && openAudit(config.audit, { clock, logger: logger.named("agent.audit") });
 	if (audit !== undefined) opened.push(audit.close);
 
+	// The notifier records its delivery failures here, and the cluster's status includes them.
 	const notifyFailures = new Map<string, string>();
 	const judge = openVerdict(context, deps, () => [...notifyFailures.values()]);
 	const notify = config.notify.length === 0 ? undefined : await import("./notify/index.ts");
@@ -130,8 +131,8 @@ export async function openHttp(context: AgentContext, deps: HttpDependencies): P
 }
 
 /**
- * Returns the function that computes the cluster's status. On a server, it also starts the status metrics and the
- * recording of incidents.
+ * Returns the function that computes the cluster's status (its verdict). On a server, it also starts the status metrics
+ * and the recording of incidents.
  */
 function openVerdict(
 	context: AgentContext,
@@ -167,11 +168,12 @@ function openVerdict(
 
 	const isFollower = () => server.engine.leadership?.leads() === false;
 	const verdict = async () => {
+		// Leave the status to the leader. A follower computes it only while there is no leader.
 		if (isFollower() && server.cluster.leaderAddress() !== "") return undefined;
 
 		const reader = { endpoints: server.unguarded(), token: "", permissions: allowAll, mayReadAgent: true };
 		const result = await judge({ ...reader, datacenter: "", withRoutes: true });
-		// The metrics must not wait for a write.
+		// Do not await the write, because it must not delay the metrics.
 		if (!isFollower() && consumers !== undefined) void record(result);
 		return result;
 	};
@@ -180,7 +182,10 @@ function openVerdict(
 	return judge;
 }
 
-/** Only servers have a cache, because client agents have no state to serve responses from. */
+/**
+ * Returns the options for the HTTP response cache. Only servers have one, because client agents have no state to serve
+ * responses from.
+ */
 function cacheOptions({ server }: OwnDatacenter): HttpServerOptions["cache"] {
 	if (server === undefined) return undefined;
 	const { store, log, leadership } = server.engine;
@@ -200,14 +205,18 @@ function cacheOptions({ server }: OwnDatacenter): HttpServerOptions["cache"] {
 	};
 }
 
+/**
+ * Returns whether a token's permissions are known locally and do not expire. Only then may responses for that token be
+ * cached.
+ */
 function hasNonExpiringPermissions(permissions: ServerPermissions, token: string): boolean {
-	// With a cached response, its denials would be counted only once.
+	// While denials are counted instead of enforced, a cached response would cause them to be counted only once.
 	if (permissions.countsOnly === true) return false;
 
 	try {
 		const found = permissions.permissionsOf(token);
 		if (!(found instanceof Promise)) return found.expiresMs === Number.POSITIVE_INFINITY;
-		// The request resolves the token again, and reports any error itself.
+		// Ignore a failure of this lookup, because the request resolves the token again and reports any error itself.
 		found.catch(() => undefined);
 		return false;
 	} catch {

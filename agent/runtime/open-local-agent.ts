@@ -22,8 +22,9 @@ import type { OwnDatacenter } from "./own-datacenter.ts";
 const firstSyncMsMax = 5_000;
 
 /**
- * Reads the stored registrations. The Docker images identify their own registrator in `DISCO_CONTAINER_OWNER`, because
- * version 0.3.0 of it did not mark containers.
+ * Reads the stored registrations, and decides which restored container services can be trusted without confirmation.
+ * The Docker images name their built-in registrator in `DISCO_CONTAINER_OWNER`, so that its services are recognized as
+ * containers even if version 0.3.0, which did not mark them, registered them.
  */
 export async function readRegistrations(context: AgentContext) {
 	const { config, logger } = context;
@@ -41,8 +42,8 @@ export async function readRegistrations(context: AgentContext) {
 }
 
 /**
- * Opens this agent's registrations with their checks, both those on disk and those in the configuration. On a single
- * server, it also waits until this node is in the catalog.
+ * Starts the local agent, which manages the services and checks that are registered at this agent, both those on disk
+ * and those in the configuration. On a single server, it also waits until this node is in the catalog.
  */
 export async function openLocalAgent(
 	context: AgentContext,
@@ -51,8 +52,8 @@ export async function openLocalAgent(
 ): Promise<RunningLocalAgent> {
 	const { config, active, nodeId, clock, random, logger, opened } = context;
 
-	// With ACLs, the agent might not have a token that can write the `consul` service and its check. The leader, which
-	// needs no token, writes them instead.
+	// A server without Raft registers its own `consul` service and check, unless ACLs are enabled: the agent might then
+	// not have a token that can write them. In all other cases the leader, which needs no token, writes them.
 	const registersItself = server !== undefined && server.engine.leadership === undefined && !config.acl.enabled;
 	const local = await createLocalAgent({
 		identity: nodeIdentity(config, nodeId),
@@ -82,9 +83,11 @@ export async function openLocalAgent(
 				applyDefinitions(local, definitions, { dropApi: config.compat && config.dev }),
 	);
 
+	// A single server becomes the leader immediately, so it can sync with the catalog before startup ends.
 	if (server?.cluster.standsAlone() === true) {
 		await waitAtMost(server.cluster.settled(), firstSyncMsMax);
-		// Other datacenters copy their tokens from the primary datacenter, which this server joins only after startup.
+		// Wait for the initial tokens only in the primary datacenter. A secondary copies them from the primary, which this
+		// server joins only after startup.
 		const createsTokens = config.acl.enabled && config.primaryDatacenter === config.datacenter;
 		if (createsTokens) await waitAtMost(waitForAclIndex(server.engine.store, 1), firstSyncMsMax);
 		await waitAtMost(local.compare(), firstSyncMsMax);

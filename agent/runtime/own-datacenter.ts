@@ -33,14 +33,18 @@ export interface OwnDatacenter {
 	onUserEvent(listener: (event: UserEvent) => void): () => void;
 	/** Sets the function that is called when a server has actions for this agent. */
 	onActions(listener: () => void): void;
-	/** Removes the gossip tag that was set because of `isBehind`. */
+	/**
+	 * Reports that the catalog now has the current addresses of this agent's containers, by removing the gossip tag that
+	 * `isBehind` set.
+	 */
 	readonly caughtUp: () => void;
 }
 
 /**
- * Opens the state (on servers), the endpoints and the gossip pool. They depend on each other: the endpoints find the
- * servers in the pool, and the pool reports its changes to the server. `onUnusable` is called when this agent has to
- * stop, because another agent has the same name, or because its data was written by a newer version.
+ * Opens the state (on servers), the endpoints and the gossip pool. They are opened together because they depend on each
+ * other: the endpoints find the servers in the pool, and the pool reports its changes to the server. `onUnusable` is
+ * called when this agent has to stop, because another agent has the same name, or because its data was written by a
+ * newer version.
  */
 export async function openOwnDatacenter(
 	context: AgentContext,
@@ -62,9 +66,11 @@ export async function openOwnDatacenter(
 	let actionsListener = () => {};
 	const onActions = () => actionsListener();
 
+	// Collects the permissions that tokens use without a matching rule, with the address that each request came from.
 	const uses = new UseLog(() => {
 		const address = requestSource();
-		// Programs on this machine connect over loopback, which would not identify the machine.
+		// Programs on this machine connect over loopback, which would not identify the machine, so record its advertised
+		// address instead.
 		return address === "127.0.0.1" || address === "::1" ? config.advertiseAddress : address;
 	}, clock.monotonicMs);
 
@@ -125,7 +131,7 @@ export async function openOwnDatacenter(
 		wanLogger: logger.named("agent.server.serf.wan"),
 		joinsWan: config.server && config.ports.serfWan > 0,
 		fetchKey: (reference) => fetchGossipKey(reference, context, endpoints),
-		// A copy of the identity file is then enough to return to the cluster.
+		// Save a new gossip key in the identity file, so that a copy of that file alone is enough to rejoin the cluster.
 		onKey: async (key) => {
 			if (config.identity !== undefined)
 				await changeIdentity(config.dataDir, (now) => (now.gossipKey === key ? now : { ...now, gossipKey: key }));
@@ -144,11 +150,14 @@ export async function openOwnDatacenter(
 	let announcedConfig = config;
 	const announce = () => pool?.setTags(buildTags(announcedConfig));
 	server?.capacity.onTags(announce);
+	// The tags may have changed while the pool was being opened.
 	if (JSON.stringify(buildTags(config)) !== JSON.stringify(self.tags)) announce();
 	server?.cluster.begin();
 
 	let isReporting = false;
 
+	// Starts reporting the collected permission uses to the servers, if the configuration calls for it and reporting has
+	// not started yet.
 	function startReportingUses({ acl }: RuntimeConfig): void {
 		recordSources(acl.countsOnly === true);
 		if (isReporting || !observesUses(acl)) return;
@@ -177,13 +186,13 @@ export async function openOwnDatacenter(
 
 	startReportingUses(config);
 
-	// A reload changes these settings only in a cluster that is being secured in stages. Other clusters have to restart
-	// each agent.
+	// A reload changes the ACL, gossip encryption and TLS settings only in a cluster that is being secured in stages. In
+	// other clusters, each agent has to be restarted.
 	active.onReload((next) => async () => {
 		if (next.config.identity?.stage === undefined) return;
 		connection.replaceAccess(next.config);
 		await pool?.encrypt(next.config.gossip);
-		// Consul's clients use TLS for all connections only if a server's tags advertise TLS.
+		// Announce the new tags, because Consul's clients use TLS for all connections only if a server's tags advertise it.
 		announcedConfig = next.config;
 		announce();
 		startReportingUses(next.config);
@@ -212,7 +221,10 @@ export async function openOwnDatacenter(
 	};
 }
 
-/** Fetches the gossip key for a reference from the leader. Only agents that belong to the cluster can do this. */
+/**
+ * Fetches a gossip key from the leader. `reference` identifies the key without revealing it. Only agents that belong to
+ * the cluster can do this.
+ */
 async function fetchGossipKey(
 	reference: Uint8Array,
 	{ config, tokens }: AgentContext,

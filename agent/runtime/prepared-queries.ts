@@ -3,8 +3,8 @@ import type { PreparedQueries } from "../dns/index.ts";
 import type { Endpoints } from "../endpoints/index.ts";
 
 /**
- * Returns the prepared queries for DNS: they run on behalf of this agent's node, and each can have its own TTL. Returns
- * undefined if the agent has no endpoints for them.
+ * Adapts the prepared query endpoints for the DNS server. Queries run on behalf of this agent's node, and each can set
+ * the TTL of its DNS answers. Returns undefined if the agent has no such endpoints.
  */
 export function preparedQueries({ query }: Endpoints, agentNode: string): PreparedQueries | undefined {
 	if (query === undefined) return undefined;

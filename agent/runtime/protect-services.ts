@@ -11,8 +11,9 @@ import type { StateEngine } from "./state-engine.ts";
 const eventName = "disco-protect";
 
 /**
- * Applies the `protect` setting. Each time protection starts or stops, it is reported in the log, in a metric, and in a
- * user event from the leader.
+ * Applies the `protect` setting: when most instances of a service fail within a minute, responses keep showing them as
+ * passing, because the checks or the network are more likely to be broken than the instances. Each time protection
+ * starts or stops, it is reported in the log, in a metric, and in a user event from the leader.
  */
 export function protectServices(
 	{ store, leadership }: Pick<StateEngine, "store" | "leadership">,
@@ -30,6 +31,7 @@ export function protectServices(
 		clock,
 		share: () => active.current().config.protect,
 		onChange({ service, instances }) {
+			// `instances` is the number of protected instances, so 0 means that protection has stopped.
 			if (instances === 0)
 				logger.info("enough instances are healthy again; responses now show their real state", { service });
 			else

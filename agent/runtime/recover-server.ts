@@ -14,9 +14,9 @@ const connectMsMax = 3_000;
 
 /** The result of `recoverServer`. */
 export interface RecoveredServer {
-	/** The addresses of the servers that are no longer in the cluster. */
+	/** The addresses of the servers that were removed from the cluster. */
 	readonly lost: readonly string[];
-	/** The directory with a copy of the previous log. */
+	/** The directory with the backup of the previous Raft log. */
 	readonly copy: string;
 }
 
@@ -25,7 +25,7 @@ export interface RecoveredServer {
  * up first, because it may be the last copy of the data. Returns undefined if it is already the only server.
  *
  * Fails with `SERVER_DATA_MISSING`, with `SERVERS_ALIVE` if another server is reachable (unless `force` is set), or
- * with any error of `storedServers` or `openDataDir`. The latter fails while the agent is running.
+ * with any error of `storedServers` or `openDataDir`. In particular, `openDataDir` fails while the agent is running.
  */
 export async function recoverServer(
 	config: RuntimeConfig,
@@ -56,6 +56,7 @@ export async function recoverServer(
 		if (!force) await requireUnreachable(others, network);
 
 		const copy = await backUpDir(dir);
+		// At its next start, the server replaces its Raft configuration with the servers in peers.json.
 		const own = { id, address: hostPort(config.advertiseAddress, config.ports.server), non_voter: false };
 		await nodeDisk.writeAtomic(join(dir, "peers.json"), new TextEncoder().encode(JSON.stringify([own])));
 		return { lost: others.map(({ address }) => address), copy };
@@ -99,6 +100,7 @@ export async function reachableServers(
 /** Copies the directory to a timestamped sibling, and returns the copy's path. */
 async function backUpDir(dir: string): Promise<string> {
 	const copy = `${dir}-before-recovery-${new Date(nodeClock.nowMs()).toISOString().replaceAll(/[:.]/g, "-")}`;
+	// Copy under a temporary name, so that an interrupted copy is not mistaken for a complete backup.
 	const partial = `${dir}-before-recovery.partial`;
 	await rm(partial, { recursive: true, force: true });
 	await cp(dir, partial, { recursive: true });

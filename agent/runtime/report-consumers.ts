@@ -6,15 +6,24 @@ import { type ConsumerLog, encodeRenewal } from "../datacenter/index.ts";
 import type { Endpoints } from "../endpoints/index.ts";
 import type { AgentMemberRecord } from "../local/index.ts";
 
+// Each agent reports its consumers to the leader. A report has two lists: clients, the programs that send requests to
+// the agent, and tools, disco's own programs such as balancers, which also report their state. Each list is sent after
+// it changes, and is repeated so that it does not expire at the leader.
+
+/** How often the agent checks whether a report is due. */
 const tickMs = 1_000;
 /** Changes to tools are reported after this short delay, because people are waiting to see them. */
 const toolsDelayMs = 100;
-/** A tick that comes this much too early still repeats a report. */
+/**
+ * A repeat is sent up to this much early, so that a tick that fires slightly early does not postpone it to the next
+ * tick.
+ */
 const toleranceMs = 100;
+/** The repeat interval for tools whose state the leader needs quickly; see `toolsRepeatIntervalMs`. */
 const urgentRepeatMs = 2_000;
 /**
- * Lists of up to this many clients are part of every report. A longer list is omitted until its pause is over, so that
- * it does not delay reports about tools.
+ * Lists of up to this many clients are part of every report. A longer list is omitted until its pause (see
+ * `pauseMsPerEntry`) is over, so that it does not delay reports about tools.
  */
 const shortListMax = 200;
 /** An unchanged list is reported again after this time, because the leader forgets it after 90 s. */
@@ -22,8 +31,8 @@ const repeatMs = 30_000;
 /** How often old entries are removed. */
 const pruneMs = 10_000;
 /**
- * The pause between reports of changes grows by this much for each entry in the list, so that long lists do not keep
- * the leader busy.
+ * The minimum pause between two reports of the clients is this much for each client in the list, so that long lists do
+ * not keep the leader busy.
  */
 const pauseMsPerEntry = 3;
 /** The pause after an unexpected failure, such as a missing permission. */
@@ -31,7 +40,10 @@ const retryMs = 5_000;
 /** The pause after a server did not recognize the request, because it runs Consul or an older disco. */
 const unsupportedMs = 10 * 60 * 1000;
 
-/** Reports are sent only if a disco server is known, because Consul's servers would log an error for each one. */
+/**
+ * Returns whether a member is a server that runs disco. Reports are sent only if such a server is known, because
+ * Consul's servers would log an error for each one.
+ */
 function isDiscoServer({ tags }: Pick<AgentMemberRecord, "tags">): boolean {
 	return tags["role"] === "consul" && tags["build"]?.endsWith(":disco") === true;
 }
@@ -58,8 +70,11 @@ export function reportConsumers(deps: {
 	let prunedAtMs = startMs;
 	let notBeforeMs = 0;
 	let isStopped = false;
-	/** A short message that extends the last report. It is not used for a while after a leader has rejected one. */
+	/**
+	 * A short message that extends the validity of the last report without repeating it; empty before the first report.
+	 */
 	let renewal = "";
+	/** After the leader has rejected a renewal, only full reports are sent until this time. */
 	let noRenewalUntilMs = 0;
 	/** Whether the next tick is scheduled early, or a tick is running. */
 	let isTickSoon = false;
@@ -82,23 +97,36 @@ export function reportConsumers(deps: {
 
 		const currentTools = log.tools();
 		const toolsRepeatMs = toolsRepeatIntervalMs(currentTools);
-		const maySendClients = nowMs - clients.atMs >= Math.min(clients.count * pauseMsPerEntry, repeatMs);
-		const areClientsDue = maySendClients && (log.version !== clients.version || nowMs - clients.atMs >= repeatMs);
-		const areToolsDue = log.toolsVersion !== tools.version || nowMs - tools.atMs >= toolsRepeatMs - toleranceMs;
-		const isDue =
-			log.version > 0 && nowMs >= notBeforeMs && (areClientsDue || areToolsDue) && members().some(isDiscoServer);
+
+		const sinceClientsReportMs = nowMs - clients.atMs;
+		const clientsPauseMs = Math.min(clients.count * pauseMsPerEntry, repeatMs);
+		const maySendClients = sinceClientsReportMs >= clientsPauseMs;
+		const areClientsDue = maySendClients && (log.version !== clients.version || sinceClientsReportMs >= repeatMs);
+
+		const { toolsVersion } = log;
+		const haveToolsChanged = toolsVersion !== tools.version;
+		const areToolsDue = haveToolsChanged || nowMs - tools.atMs >= toolsRepeatMs - toleranceMs;
+
+		// Version 0 means that no program has used this agent yet.
+		const mayReport = log.version > 0 && nowMs >= notBeforeMs;
+		const isDue = mayReport && (areClientsDue || areToolsDue) && members().some(isDiscoServer);
 
 		const withClients = maySendClients || clients.count <= shortListMax;
-		const { toolsVersion } = log;
-		const mayRenew = !areClientsDue && toolsVersion === tools.version && renewal !== "" && nowMs >= noRenewalUntilMs;
+		const isRenewalAvailable = renewal !== "" && nowMs >= noRenewalUntilMs;
+		const mayRenew = !areClientsDue && !haveToolsChanged && isRenewalAvailable;
 
 		const send = async () => {
-			if (!isDue || (mayRenew && (await renew(nowMs)))) return;
+			if (!isDue) return;
+			if (mayRenew && (await renew(nowMs))) return;
+
+			// The tools stay valid for three intervals, so that one missed report does not make them expire.
 			await report(nowMs, withClients, 3 * toolsRepeatMs);
 		};
 		void send().finally(() => schedule(log.toolsVersion !== toolsVersion));
 	}
 
+	// Schedules the next tick. It comes early if the tools changed during the last report, or if one of them is about to
+	// expire.
 	function schedule(toolsChanged: boolean): void {
 		if (isStopped) return;
 
@@ -149,11 +177,11 @@ export function reportConsumers(deps: {
 }
 
 /**
- * Returns the interval at which unchanged tools are reported again. It is short for tools with routes or problems,
- * because a new leader needs those quickly and few agents have any.
+ * Returns the interval at which unchanged tools are reported again. It is short if a tool has routes or problems, or is
+ * not ready, because a new leader needs that information quickly. Few agents have such tools, so the load stays low.
  */
-function toolsRepeatIntervalMs(tools: readonly Tool[]): number {
-	const isUrgent = tools.some(
+function toolsRepeatIntervalMs(currentTools: readonly Tool[]): number {
+	const isUrgent = currentTools.some(
 		({ Routes, Ready, Problems = [] }) => Routes !== undefined || !Ready || Problems.length > 0,
 	);
 	return isUrgent ? urgentRepeatMs : repeatMs;

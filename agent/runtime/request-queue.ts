@@ -8,13 +8,14 @@ import type { AgentMetricName } from "./metrics/index.ts";
 const logEveryMs = 10_000;
 
 /**
- * Minimum time between two measurements of CPU time, because a measurement costs as much as half of a small request.
+ * Minimum time between two measurements of CPU time, because a measurement costs about half as much as handling a small
+ * request.
  */
 const measureEveryMs = 10;
 
 /** Creates the queue for the requests of all clients and agents. Rejected requests are counted and logged. */
 export function createRequestQueue(deps: {
-	/** Whether to handle every request, however late, as Consul does. */
+	/** Whether to handle every request, however long it has waited, as Consul does. */
 	readonly compat: boolean;
 	readonly metrics: Metrics<AgentMetricName>;
 	readonly clock: Clock;
@@ -51,9 +52,9 @@ export function createRequestQueue(deps: {
 }
 
 /**
- * Returns a clock that advances while this process uses the CPU, but never faster than real time. `processMs` includes
- * all threads, so without that cap, requests would seem to wait several times longer while the thread pool or the
- * garbage collector is busy.
+ * Returns a clock that advances while this process uses the CPU, but never faster than real time. `processMs` returns
+ * the CPU time of all threads together. Without the cap, requests would therefore seem to wait several times longer
+ * than they do while the thread pool or the garbage collector is busy.
  */
 export function createCpuClock(clock: Clock, processMs: () => number): () => number {
 	let usedMs = 0;

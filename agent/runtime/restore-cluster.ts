@@ -13,8 +13,8 @@ import { serfHealth } from "./node-entry.ts";
 
 /**
  * Initializes the first server of a new cluster from a snapshot, before its first start. Anything left by an
- * interrupted attempt is replaced. With `keepsAgents`, the previous cluster's agents remain members, except for its
- * servers, which count as lost: if one of them started again, it would have different data.
+ * interrupted attempt is replaced. With `keepsAgents`, the previous cluster's client agents remain members. Its servers
+ * are always removed, because one that started again would have different data from the new cluster.
  */
 export async function restoreCluster(
 	{ dataDir, advertiseAddress, ports }: RuntimeConfig,
@@ -40,19 +40,22 @@ export async function restoreCluster(
 }
 
 /**
- * Drops the previous CA and join tokens from the records, and the tokens of agents that do not belong to the new
- * cluster.
+ * Prepares a snapshot's records for the new cluster. It drops the previous CA (the `membership` record), the join
+ * tokens, and the ACL tokens of agents that do not belong to the new cluster. An `admission` record makes an agent a
+ * member: these are dropped too, or with `keepsAgents` are marked as removed for servers.
  */
 function recordsForNewCluster(records: readonly SnapshotRecord[], keepsAgents: boolean): readonly SnapshotRecord[] {
-	const lost = new Set<string>();
-	for (const { kind, value } of records)
-		if (kind === "admission" && (!keepsAgents || value.kind === "server" || value.isRemoved))
-			for (const id of value.accessorIds) lost.add(id);
+	const lostAccessorIds = new Set<string>();
+	for (const { kind, value } of records) {
+		if (kind !== "admission") continue;
+		const isLost = !keepsAgents || value.kind === "server" || value.isRemoved;
+		if (isLost) for (const id of value.accessorIds) lostAccessorIds.add(id);
+	}
 
 	return records.flatMap((record): readonly SnapshotRecord[] => {
 		const { kind, value } = record;
-		if (kind === "membership" || kind === "join-token" || (kind === "acl-token" && lost.has(value.accessorId)))
-			return [];
+		if (kind === "membership" || kind === "join-token") return [];
+		if (kind === "acl-token" && lostAccessorIds.has(value.accessorId)) return [];
 
 		if (kind !== "admission") return [record];
 		if (!keepsAgents) return [];
@@ -77,6 +80,7 @@ export function withLostNodesFailed(
 			return [{ kind, value: { ...value, status: "critical", output: "The cluster was restored without this agent" } }];
 		if (kind !== "kv" || !value.key.startsWith(routeKeys.owners)) return [record];
 
+		// This key pins an internal name to an instance. Drop it if that instance was on a lost node.
 		const primary = asObject(parseObject(Buffer.from(value.value).toString())["Primary"]);
 		return lost.has(primary["Node"]) ? [] : [record];
 	});

@@ -16,16 +16,19 @@ import type { RuntimeConfig } from "../config/index.ts";
 import { type AdmittedConnection, firstBytes, nativeProtocols } from "../rpc/index.ts";
 import { bindingBytes, bindingLabel, joinProtocol } from "../security/identity/index.ts";
 
-/** The first byte of a TLS handshake record (RFC 8446, 5.1). A connection that begins with it uses native TLS. */
+/**
+ * The first byte of a TLS handshake record (RFC 8446, 5.1). A connection that begins with it uses "native TLS": it
+ * selects its protocol with ALPN instead of sending one of `firstBytes`.
+ */
 const tlsRecord = 0x16;
 /**
- * The fraction of the server port's timeout that a TLS handshake may take. It is below 1, so that the handshake fails
- * first and its reason is logged.
+ * The fraction of the server port's handshake timeout that a TLS handshake may take. It is below 1, so that the
+ * handshake fails and logs its reason before the port's own timer silently closes the connection.
  */
 const handshakeTimeoutFraction = 0.98;
 /**
- * A server that rejects our certificate closes the connection within this time. If it closes later, it is shutting
- * down.
+ * A server that rejects our certificate closes the connection within this time. A later close is assumed to be a
+ * shutdown, and is not logged.
  */
 const refusalMsMax = 2_000;
 /** The same warning about the same peer is logged at most once in this time. */
@@ -93,6 +96,7 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 	let checkCertificate: Parameters<RpcTls["judge"]>[0] = () => undefined;
 	const listeners: (() => Promise<unknown>)[] = [];
 	let replaced: Promise<unknown> = Promise.resolve();
+	/** The open connections from other agents that do not use TLS. */
 	const plain = new Set<Connection>();
 	/** The open TLS connections from other agents, with their certificates. */
 	const secured = new Map<Connection, X509Certificate>();
@@ -129,8 +133,8 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 	}
 
 	/**
-	 * Returns the error for a connection that the server closed without replying. With TLS 1.3, a server checks our
-	 * certificate only after the handshake has succeeded on our side.
+	 * Returns the error for a connection that the server closed without replying. That is how a rejected certificate
+	 * appears, because with TLS 1.3 a server checks our certificate only after the handshake has succeeded on our side.
 	 */
 	function silentCloseError(server: string, untilMs: number): DiscoError {
 		const why =
@@ -161,6 +165,7 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 			if (files.cert === undefined)
 				throw refusalError("it uses TLS, but this agent has no certificate; set cert_file and key_file here");
 
+			// Unless the TLS is native, the first byte only announces it and is not part of the handshake.
 			const peer = await acceptor.accept(connection, { skipBytes: isNative ? 0 : 1 });
 			try {
 				if (isWithoutCertificate) return { connection: peer.connection, isWithoutCertificate };
@@ -210,14 +215,14 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 				current = loaded;
 				acceptor.replace(acceptorFiles(loaded.files));
 
-				// Servers may soon reject our previous certificate, and their own certificates may come from a compromised CA.
+				// Changed certificates require new connections: servers may soon reject our previous certificate, and a CA that
+				// we no longer trust may have been compromised.
 				const certificatesChanged =
 					leafCertificate(before.files) !== leafCertificate(loaded.files) || dropsTrustedCa(before.files, loaded.files);
-				if (
-					before.tls.verifyOutgoing !== loaded.tls.verifyOutgoing ||
-					(loaded.tls.verifyOutgoing && certificatesChanged)
-				)
-					replaced = Promise.all(listeners.map((listener) => listener()));
+				const outgoingTlsToggled = before.tls.verifyOutgoing !== loaded.tls.verifyOutgoing;
+				const mustReconnect = outgoingTlsToggled || (loaded.tls.verifyOutgoing && certificatesChanged);
+				if (mustReconnect) replaced = Promise.all(listeners.map((listener) => listener()));
+
 				if (loaded.tls.verifyIncoming) for (const connection of plain) void connection.close();
 			};
 		},
@@ -237,6 +242,8 @@ function authorizeConnection(
 	if (certificate === undefined && (tls.verifyIncoming || isNative)) throw refusalError(fault);
 
 	const name = serverName(current.datacenter, current.domain);
+	// The peer's certificate must contain the server name only if both `verify_incoming` and `verify_server_hostname` are
+	// set.
 	const mayBeServer =
 		!tls.verifyIncoming ||
 		!tls.verifyServerHostname ||
@@ -245,6 +252,7 @@ function authorizeConnection(
 		certificate !== undefined &&
 		clientCas.some((each) => certificate.checkIssued(each) && certificate.verify(each.publicKey));
 
+	// A peer that is not a server may still make RPC calls, but must not take part in Raft.
 	let raft: { readonly raftRefusal?: string } = {};
 	if (!mayBeServer) raft = { raftRefusal: `it acts as a server, but its certificate is not valid for ${name}` };
 	else if (isClientCertificate)

@@ -16,17 +16,19 @@ export interface SelfDependencies {
 	readonly local: LocalAgent;
 	/** Undefined on a client agent. */
 	readonly logState: (() => LogState) | undefined;
-	/** These return `host:port` of the leader (if this server knows it) and of the Raft servers. */
+	/** Returns the leader's `host:port`, or an empty string if it is unknown. Set only on servers. */
 	readonly leaderAddress?: (() => string) | undefined;
+	/** Returns the `host:port` of each Raft server. Set only on servers. */
 	readonly peerAddresses?: (() => readonly string[]) | undefined;
-	/** Only on servers whose log is in etcd. */
+	/** Returns the statistics of etcd. Set only on servers whose log is in etcd. */
 	readonly etcd?: (() => EtcdStats) | undefined;
 	/** Returns the number of servers that this agent can send requests to. */
 	readonly knownServerCount: () => number;
-	/** Only on servers: the number of known datacenters, and the members of the WAN pool. */
+	/** Returns the number of known datacenters. Set only on servers. */
 	readonly knownDatacenterCount?: (() => number) | undefined;
+	/** Returns the members of the WAN pool. Set only on servers. */
 	readonly wanMembers?: (() => readonly AgentMemberRecord[]) | undefined;
-	/** Only on servers: how often the leader changed in the last ten minutes. */
+	/** Returns how often the leader changed in the last ten minutes. Set only on servers. */
 	readonly leaderChangeCount?: (() => number) | undefined;
 	/** Returns the node names that two agents in the pool have recently used at the same time. */
 	readonly nameConflicts: () => readonly string[];
@@ -58,6 +60,7 @@ export function selfBody(deps: SelfDependencies) {
 			Addr: config.advertiseAddress,
 			Port: config.ports.serfLan,
 			Tags: member?.tags ?? {},
+			// Status 1 means alive. The protocol versions are those of Consul's gossip.
 			Status: 1,
 			ProtocolMin: 1,
 			ProtocolMax: 5,
@@ -115,6 +118,9 @@ function debugConfig(config: RuntimeConfig): Readonly<Record<string, unknown>> {
 	};
 }
 
+/**
+ * Returns the sections that `disco info` prints. All values are strings, as in Consul. Only servers have a Raft log.
+ */
 function stats(deps: SelfDependencies): Readonly<Record<string, Readonly<Record<string, string>>>> {
 	const { config, local, leaderAddress, peerAddresses } = deps;
 	const log = deps.logState?.();
@@ -174,8 +180,8 @@ function stats(deps: SelfDependencies): Readonly<Record<string, Readonly<Record<
 }
 
 /**
- * Returns whether the machine had this address at startup and no longer has it. An address that it never had does not
- * count, because behind NAT, no interface has the advertised address.
+ * Returns whether the machine had this address at startup and no longer has it. An address that it never had is not
+ * reported as lost, because behind NAT it is normal that no interface has the advertised address.
  */
 function hasLostAddress(address: string): boolean {
 	return addressesAtStart.includes(address) && !ownAddresses().includes(address);

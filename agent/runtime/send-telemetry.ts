@@ -28,6 +28,7 @@ export function sendMetrics({ config, metrics, clock, logger }: AgentContext): P
 			const report = metrics.report();
 			const own = [
 				...reportToFamilies(report, metricsPrefix),
+				// A metrics page, unlike a push, must also list the counters that are still 0.
 				...(isForPage ? unusedFamilies(report, metricsPrefix) : []),
 			];
 			return [

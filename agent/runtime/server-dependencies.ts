@@ -17,6 +17,7 @@ import type { LanPool } from "./pool/index.ts";
 import type { RpcTls } from "./rpc-tls.ts";
 import type { StateEngine } from "./state-engine.ts";
 
+/** Everything that a server needs from the rest of the agent. */
 export interface ServerDependencies {
 	readonly config: RuntimeConfig;
 	readonly active: Pick<ActiveConfig, "current">;
@@ -37,15 +38,19 @@ export interface ServerDependencies {
 	readonly logger: Logger;
 	readonly sendEvent: (event: UserEvent) => void;
 	readonly eventAudience: EventAudience;
-	/** Called when this server has actions for its own agent. */
+	/**
+	 * Called when this server, as the leader, has queued an action (such as enabling maintenance mode) for its own agent.
+	 */
 	readonly onActions: () => void;
 	/** Called when this agent has to stop, because it cannot read its data. */
 	readonly onUnusable: () => void;
-	/** Records the requests that tokens make without a matching rule, if `observesUses` returns true. */
+	/**
+	 * Collects the permissions that tokens use without a matching rule. It is filled only if `observesUses` returns true.
+	 */
 	readonly uses: UseLog;
 	/**
-	 * Resolves when the agent must stop. It only interrupts startup; afterwards the server is closed like everything
-	 * else.
+	 * Resolves when the agent must stop. It is used only to interrupt startup; a running server is closed through
+	 * `opened`.
 	 */
 	readonly stopping: Promise<void> | undefined;
 	/** The cleanup functions for everything that has been opened. They are called in reverse order. */

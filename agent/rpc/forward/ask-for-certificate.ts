@@ -12,13 +12,15 @@ const replyTimeoutMs = 10_000;
  */
 export interface FirstCertificate {
 	readonly certificate: string;
+	/** The CA certificates that the agent should trust. */
 	readonly authorities: readonly string[];
 	readonly verifyServerHostname: boolean;
 }
 
 /**
- * Sends a certificate signing request on a connection that began with `firstBytes.tlsWithoutCertificate`. Fails as
- * `RpcStream.call` does.
+ * Requests a client agent's first certificate from a server, by sending it a certificate signing request (CSR). The
+ * connection must have been opened with the byte `firstBytes.tlsWithoutCertificate`, because the agent cannot
+ * authenticate with a certificate yet. Fails with the same errors as `RpcStream.call`.
  */
 export async function requestFirstCertificate(
 	connection: Connection,

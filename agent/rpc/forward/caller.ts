@@ -9,15 +9,19 @@ import { readReply } from "../wire/message-parser.ts";
 import type { CalledMethod, Method, ServedCall, ServedMethod } from "../wire/rpc.ts";
 import type { ReplyCache } from "./reply-cache.ts";
 
+// Converts between endpoint calls and RPC messages. On the calling agent, `sendRead` and `sendWrite` build a request
+// from the call's options. On the server, `servedRead` turns the request back into options and encodes the result.
+
 /** The default and maximum wait time of a blocking query. */
 const waitDefaultMs = 300_000;
 const waitMaxMs = 600_000;
 const nanosecondsPerMs = 1e6;
-/** A reply up to this size counts as a short list, which servers do not filter. */
+/** A reply up to this size is assumed to hold a short list, which servers send without applying the caller's filter. */
 const shortBytesMax = 64 * 1024;
 
+/** Describes how a call is routed and retried. */
 export interface CallKind {
-	/** A read may be retried after its connection is lost. */
+	/** Whether the call only reads. If so, it can safely be retried after its connection is lost. */
 	readonly isRead: boolean;
 	/** How long the server may wait before it replies. */
 	readonly waitMs: number;
@@ -29,8 +33,8 @@ export interface CallKind {
 /** Sends a call to the server that should handle it. */
 export interface Caller {
 	/**
-	 * The datacenter to send in requests that do not specify one. It cannot be left empty, because Consul's servers store
-	 * the value verbatim in registrations.
+	 * The datacenter to send in requests that do not specify one. Requests must always name a datacenter, because
+	 * Consul's servers would store an empty name verbatim in registrations.
 	 */
 	readonly datacenter: string;
 	/** Caches the replies to earlier requests. Without it, nothing is cached. */
@@ -40,8 +44,8 @@ export interface Caller {
 	 */
 	address(): string;
 	/**
-	 * Fails with the server's error, or with `NO_LEADER`, `SERVERS_UNKNOWN`, `CALL_TIMEOUT`, `WAIT_ABORTED`,
-	 * `CONNECTION_LOST`.
+	 * Calls the method and returns its reply. Fails with the server's error, or with `NO_LEADER`, `SERVERS_UNKNOWN`,
+	 * `CALL_TIMEOUT`, `WAIT_ABORTED` or `CONNECTION_LOST`.
 	 */
 	call<Argument, Reply>(method: CalledMethod<Argument, Reply>, argument: Argument, kind: CallKind): Promise<Reply>;
 }
@@ -49,23 +53,26 @@ export interface Caller {
 type ReadArgument = QueryOptions & { readonly Datacenter: string };
 type WriteArgument = { readonly Token: string; readonly Datacenter: string };
 
+/** A read request, with the function that extracts the caller's value from the reply. */
 type ReadRequest<Argument, Reply, Value> = ReadRequestBase<Argument> &
-	({ readonly take: (reply: Reply) => Value } | { readonly takeInSteps: (reply: Reply) => Steps<Value> });
+	({ readonly extract: (reply: Reply) => Value } | { readonly extractInSteps: (reply: Reply) => Steps<Value> });
 
 interface ReadRequestBase<Argument> {
+	/** The fields of the RPC argument that are specific to the method. */
 	readonly fields: Partial<Argument>;
 	readonly options: ReadOptions;
 	/**
-	 * Set for lists, so that identical reply bytes yield the same object. It must identify anything that `take` depends
-	 * on beyond `fields`.
+	 * Enables the reply cache, which is worthwhile for lists: if a reply has the same bytes as the previous one, the same
+	 * object is returned. The key must include every input of `extract` other than `fields`, and is empty if there is no
+	 * such input.
 	 */
 	readonly cacheKey?: string;
 }
 
 /**
- * Sends a read to a server. `take` extracts the value from the reply, or `takeInSteps` if that can take long. If the
- * result is staler than the options allow, the read is retried on the leader, because Consul's servers leave this check
- * to the caller.
+ * Sends a read to a server. The request's `extract` converts the reply to the value; `extractInSteps` does the same for
+ * long lists, yielding to the event loop. If the result is staler than the options allow, the read is retried on the
+ * leader, because Consul's servers leave this check to the caller.
  */
 export async function sendRead<Argument extends ReadArgument, Reply extends QueryMeta, Value>(
 	caller: Caller,
@@ -101,16 +108,18 @@ async function sendReadOnce<Argument extends ReadArgument, Reply extends QueryMe
 	if (cacheKey === undefined || cache === undefined)
 		return inSlices(toResult(request, await sendRawRead(caller, method, fields, options)), nodeClock);
 
-	// The key includes the token, because tokens with different permissions get different replies and would evict each
-	// other's.
+	// The key includes the token, because tokens with different permissions get different replies, which would otherwise
+	// keep replacing each other in the cache.
 	const baseKey = JSON.stringify([method.name, cacheKey, fields, options.token]);
-	// Servers do not filter short lists, so all filters share one cache entry for them.
+	// Servers filter long lists, so each filter needs its own cache entry. Short lists arrive unfiltered, so all filters
+	// can share one entry.
 	const keyFor = ({ length }: Uint8Array) => (length > shortBytesMax ? baseKey + (options.filter ?? "") : baseKey);
 
 	function* decode(encoded: Uint8Array): Steps<Result<Value>> {
 		return yield* toResult(request, yield* readReply(method.reply, encoded));
 	}
 
+	// Replace the method's reply codec with a reader that consults the cache before it decodes.
 	const reply = { readEncoded: (encoded: Uint8Array) => cache.getOrDecode(keyFor(encoded), encoded, decode) };
 	return sendRawRead(caller, { name: method.name, argument: method.argument, reply }, fields, options);
 }
@@ -120,7 +129,7 @@ function* toResult<Argument, Reply extends QueryMeta, Value>(
 	reply: Reply,
 ): Steps<Result<Value>> {
 	return {
-		value: "take" in request ? request.take(reply) : yield* request.takeInSteps(reply),
+		value: "extract" in request ? request.extract(reply) : yield* request.extractInSteps(reply),
 		index: Math.max(1, reply.Index),
 		knownLeader: reply.KnownLeader,
 		lastContactMs: reply.LastContact / nanosecondsPerMs,
@@ -169,13 +178,18 @@ function queryFields(options: ReadOptions, localDatacenter: string): Partial<Rea
 		AllowStale: consistency === "stale",
 		RequireConsistent: consistency === "consistent",
 		MaxStaleDuration: Math.round((maxStaleMs ?? 0) * nanosecondsPerMs),
+		// The server needs the filter only to report whether ACLs hid matching entries, which it does not report for
+		// requests without a token.
 		Filter: options.token === "" ? "" : (options.filter ?? ""),
 		MinQueryIndex: minIndex,
 		MaxQueryTime: minIndex === 0 ? 0 : Math.round(maxWaitMs * nanosecondsPerMs),
 	};
 }
 
-/** Creates the server side of a read method, which handles the requests from `sendRead`. */
+/**
+ * Creates the server side of a read method, which handles the requests from `sendRead`. `read` produces the result, and
+ * `toFields` converts its value to the fields of the reply.
+ */
 export function servedRead<Argument extends ReadArgument, Reply extends QueryMeta, Value>(
 	method: Method<Argument, Reply>,
 	read: (argument: Argument, options: ReadOptions) => Promise<Result<Value>>,
@@ -217,6 +231,8 @@ export function servedRead<Argument extends ReadArgument, Reply extends QueryMet
 			const result = await read(argument, toReadOptions(argument, call));
 			const { value } = result;
 
+			// Only lists and maps have their encoding cached. Other values are written directly, unless they are long enough
+			// to need encoding in parts.
 			if (!Array.isArray(value) && !(value instanceof Map)) {
 				const reply = buildReply(result);
 				if (method.reply.long?.is(reply) === true) return encodeReply(reply);
@@ -224,13 +240,15 @@ export function servedRead<Argument extends ReadArgument, Reply extends QueryMet
 			}
 
 			const parts = await encodeList(result, value);
+
 			const [only] = parts;
-			// The header and a short reply are sent together.
+			// A reply with a single part is appended to the header, so that both are sent in one write.
 			return only !== undefined && parts.length === 1 ? (writer) => writer.append(only) : parts;
 		},
 	};
 }
 
+/** The cached encoding of a reply, with the query metadata that was encoded in it. */
 interface EncodedList {
 	readonly index: number;
 	readonly knownLeader: boolean;
@@ -239,7 +257,7 @@ interface EncodedList {
 	readonly parts: readonly Uint8Array[] | Promise<readonly Uint8Array[]>;
 }
 
-/** Encodes one part of a reply in each step. */
+/** Collects the encoded parts of a reply, and yields after each part so that other tasks can run. */
 function* collectParts(encoding: Iterator<Uint8Array, Uint8Array>): Steps<readonly Uint8Array[]> {
 	const parts: Uint8Array[] = [];
 	for (;;) {
@@ -267,6 +285,7 @@ export function toQueryMeta({
 	};
 }
 
+/** Converts the query fields of a read request to the options that the endpoints expect. */
 export function toReadOptions(argument: ReadArgument, { signal }: ServedCall): ReadOptions {
 	const { Datacenter, Token, AllowStale, RequireConsistent, MaxStaleDuration, MinQueryIndex, MaxQueryTime, Filter } =
 		argument;

@@ -40,6 +40,7 @@ export interface ClientCallerDependencies {
 	readonly servers: () => readonly string[];
 	/** Returns the number of agents in the datacenter. */
 	readonly memberCount?: () => number;
+	/** How long a call is retried while there is no leader or no reachable server. */
 	readonly holdTimeoutMs: number;
 }
 
@@ -57,6 +58,7 @@ export interface ClientCaller extends Caller {
  */
 export function createClientCaller(deps: ClientCallerDependencies): ClientCaller {
 	const { connections, clock, random, logger } = deps;
+	// Retries failed calls for up to `holdTimeoutMs`.
 	const hold = createHold(deps);
 	const leader = createLeaderTracker({ ...deps, servers: orderedServers });
 	/** When the last warning about a server was logged, by address. */
@@ -148,12 +150,13 @@ export function createClientCaller(deps: ClientCallerDependencies): ClientCaller
 					return await connections.call(address, method, withWait(argument, waitMs), options);
 				} catch (error) {
 					if (isUnreachable(error)) logUnreachable(address, method.name, error);
-					// A server without a leader may be partitioned from other servers that have one.
+					// A server without a leader may be partitioned from other servers that have one, so try those first.
 					if (isUnreachable(error) || errorCode(error) === "NO_LEADER") moveToEnd(address);
 					throw error;
 				}
 			}
 
+			// Calls the presumed leader. If that fails and a retry is safe, falls back to the preferred server.
 			async function callLeader(address: string): Promise<Reply> {
 				try {
 					return await callServer(address);

@@ -26,7 +26,7 @@ export interface ForwardingOptions {
 	 * client agent.
 	 */
 	readonly own: GuardedEndpoints | undefined;
-	/** Returns whether this server is the leader and its state is up to date. If so, `own` handles every call. */
+	/** Returns whether this server is the leader and its state is up to date. If so, `ownEndpoints` handle every call. */
 	readonly leads: () => boolean;
 	/**
 	 * Returns the `host:port` of the leader's server port, or an empty string if it is unknown. Called only on a server.
@@ -36,7 +36,10 @@ export interface ForwardingOptions {
 	readonly servers: () => readonly string[];
 	/** Returns the number of agents in the datacenter, which determines how often a client chooses another server. */
 	readonly memberCount?: () => number;
-	/** A client agent's own endpoints for user events, which travel by gossip. On a server they are part of `own`. */
+	/**
+	 * A client agent's own endpoints for user events, which travel by gossip. On a server they are part of
+	 * `ownEndpoints`.
+	 */
 	readonly event: GuardedEvents | undefined;
 	/** How long a call is retried while the datacenter has no leader. */
 	readonly holdTimeoutMs?: number;
@@ -61,6 +64,7 @@ export function createForwardingEndpoints(options: ForwardingOptions): Forwardin
 	const holdTimeoutMs = options.holdTimeoutMs ?? holdTimeoutMsDefault;
 	const connections = createServerConnections(options);
 
+	// A client agent has no state, so it sends its calls to a server.
 	if (own === undefined) {
 		const caller = createClientCaller({ ...options, holdTimeoutMs, connections });
 		return {
@@ -76,6 +80,7 @@ export function createForwardingEndpoints(options: ForwardingOptions): Forwardin
 		};
 	}
 
+	// A server forwards only the calls that need the leader.
 	const remote = remoteEndpoints(createLeaderCaller({ ...options, connections }), options);
 	const { untilAclStored } = options;
 	const acl = untilAclStored === undefined ? remote.acl : waitForLocalAclWrites(remote.acl, untilAclStored);

@@ -8,7 +8,9 @@ import { isSafeToRetry, isUnreachable, remainingWaitMs } from "./hold.ts";
 import { createReplyCache } from "./reply-cache.ts";
 import type { ServerConnections } from "./servers.ts";
 
-/** After this long, no more servers are tried, because the caller has waited long enough. */
+/**
+ * After a call has taken this long, no more servers are tried, so that the caller does not wait for each one to fail.
+ */
 const failoverMsMax = 10_000;
 
 /**
@@ -91,7 +93,8 @@ export function createDatacenterCaller(deps: {
 				}
 			}
 
-			// Hide the connection's error code, because the caller would take it to mean that this server is unreachable.
+			// Replace the connection error's code. Otherwise the agent that called us would conclude that this server is
+			// unreachable, rather than the other datacenter.
 			throw datacenterUnreachable(datacenter, errorMessage(failure), failure);
 		},
 	};

@@ -14,13 +14,13 @@ const connectTimeoutMs = 3_000;
 
 /** Gives a server access to other datacenters. */
 export interface DatacenterEndpoints extends Datacenters {
-	/** Fails with `DATACENTER_UNKNOWN`. */
+	/** Returns the endpoints that send calls to a datacenter. Fails with `DATACENTER_UNKNOWN`. */
 	endpointsOf(datacenter: string): RemoteEndpoints;
 	/** Sends a user event to the agents of a datacenter. */
 	spreadEvent(datacenter: string, event: EncodedEvent): Promise<void>;
 	/**
-	 * Called when the servers have changed. Closes connections to servers that are no longer alive, so that calls on them
-	 * fail.
+	 * Called when the servers have changed. Closes the connections to servers that are no longer alive, so that pending
+	 * calls to them fail instead of waiting for a timeout.
 	 */
 	serversChanged(): void;
 	close(): Promise<void>;
@@ -33,6 +33,7 @@ interface RemoteDatacenter {
 	readonly endpoints: RemoteEndpoints;
 }
 
+/** Creates a server's access to other datacenters. The connections to each datacenter are set up on first use. */
 export function createDatacenterEndpoints(deps: {
 	readonly datacenter: string;
 	/** Returns all known servers that have not left, including those in this datacenter. */
@@ -52,7 +53,8 @@ export function createDatacenterEndpoints(deps: {
 	const remotes = new Map<string, RemoteDatacenter>();
 
 	function getOrCreateRemote(datacenter: string): RemoteDatacenter {
-		// Throws for unknown datacenters, so that requests cannot grow this map.
+		// `route` is called only because it throws for an unknown datacenter. That keeps requests with made-up names from
+		// growing `remotes`.
 		if (!remotes.has(datacenter)) router.route(datacenter);
 
 		let found = remotes.get(datacenter);
@@ -95,6 +97,7 @@ export function createDatacenterEndpoints(deps: {
 	};
 }
 
+/** Wraps a caller so that it replaces the token in each request with the result of `mapOutgoingToken`. */
 function withMappedTokens(caller: Caller, tokenElsewhere: ((token: string) => string) | undefined): Caller {
 	if (tokenElsewhere === undefined) return caller;
 	return {

@@ -49,6 +49,7 @@ export function createDatacenterRouter(deps: {
 	readonly random: Random;
 }): DatacenterRouter {
 	const { datacenter: own, servers, clock, random } = deps;
+	// For each datacenter, the order in which its servers are tried, and when that order expires.
 	const orders = new Map<string, { readonly addresses: readonly string[]; readonly untilMs: number }>();
 
 	function groupByDatacenter(): Map<string, WanServer[]> {
@@ -66,10 +67,16 @@ export function createDatacenterRouter(deps: {
 		const all = groupByDatacenter();
 		if (!all.has(own)) all.set(own, []);
 
-		return [...all]
-			.map(([name, list]) => ({ name, seconds: name === own ? -1 : medianSeconds(from, list) }))
-			.sort((a, b) => (a.seconds === b.seconds ? (a.name < b.name ? -1 : 1) : a.seconds - b.seconds))
-			.map(({ name }) => name);
+		// The distance -1 sorts this datacenter first.
+		const distances = [...all].map(([name, list]) => ({
+			name,
+			seconds: name === own ? -1 : medianSeconds(from, list),
+		}));
+		distances.sort((a, b) => {
+			if (a.seconds !== b.seconds) return a.seconds - b.seconds;
+			return a.name < b.name ? -1 : 1;
+		});
+		return distances.map(({ name }) => name);
 	}
 
 	/**
@@ -127,21 +134,25 @@ export function createDatacenterRouter(deps: {
 	};
 }
 
-/** Returns an error whose message begins like Consul's, because callers match on it. */
+/**
+ * Returns the error for a datacenter that cannot be reached. Its message begins like Consul's, because callers match on
+ * that text.
+ */
 export function datacenterUnreachable(datacenter: string, why: string, cause?: unknown): DiscoError {
 	const text = `Remote DC has no server currently reachable: ${datacenter}: ${why}`;
 	return new DiscoError("DATACENTER_UNREACHABLE", text, { retryable: true, cause });
 }
 
 /**
- * Returns the median distance (the upper middle value if the count is even). A server without a coordinate is
- * infinitely far away.
+ * Returns the median network distance (estimated round-trip time) to the servers, or the upper middle value if their
+ * count is even. A server without a coordinate counts as infinitely far away.
  */
 function medianSeconds(from: Coordinate | undefined, servers: readonly WanServer[]): number {
 	const distances = servers
 		.map(({ coordinate }) =>
 			from === undefined || coordinate === undefined ? Number.POSITIVE_INFINITY : distanceSeconds(from, coordinate),
 		)
+		// Compare for equality first, because Infinity - Infinity is NaN.
 		.sort((a, b) => (a === b ? 0 : a - b));
 	return distances[Math.floor(distances.length / 2)] ?? Number.POSITIVE_INFINITY;
 }

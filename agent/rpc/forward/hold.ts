@@ -9,6 +9,7 @@ const jitterFraction = 16;
 const unsentCodes: ReadonlySet<string> = new Set(["CONNECTION_REFUSED", "CONNECT_TIMEOUT"]);
 /** These errors mean that a server that is not (or no longer) the leader rejected the call before doing anything. */
 const notLeaderCodes: ReadonlySet<string> = new Set(["NO_LEADER", "LEADERSHIP_TRANSFERRING"]);
+/** These errors leave it unknown whether the server executed the call, so only reads can be retried. */
 const connectionLostCodes: ReadonlySet<string> = new Set(["CONNECTION_LOST", "CONNECTION_REPLACED", "STREAM_ENDED"]);
 
 /** Returns whether the call can be retried without the risk of executing a write twice. */
@@ -25,16 +26,16 @@ export function isUnreachable(error: unknown): boolean {
 
 /**
  * Returns how much of a blocking query's wait time is left for another attempt. A retry must not start the wait over,
- * because the client gives up soon after the time that it asked for. For a blocking query the result is never 0, which
- * between agents means "use the default".
+ * because the HTTP client times out soon after the wait time that it requested. For a blocking query the result is at
+ * least 1, because a server would treat 0 as "use the default wait time".
  */
 export function remainingWaitMs(waitMs: number, elapsedMs: number): number {
 	return waitMs === 0 ? 0 : Math.max(1, waitMs - elapsedMs);
 }
 
 /**
- * Holds on to a call and retries it while there is no leader or the server is unreachable (Consul's
- * `rpc_hold_timeout`).
+ * Retries a call while there is no leader or the server is unreachable, instead of failing it immediately. Consul calls
+ * this holding the call (`rpc_hold_timeout`).
  */
 export interface Hold {
 	/**

@@ -5,8 +5,8 @@ import { methods } from "../wire/methods.ts";
 import type { ServerConnections } from "./servers.ts";
 
 /**
- * How often a client asks a server who the leader is, as long as it is making calls for the leader. An idle client does
- * not ask.
+ * How often a client queries a server for the leader's address. Lookups happen only when calls for the leader are made,
+ * so an idle client sends none.
  */
 const lookupIntervalMs = 5_000;
 const lookupTimeoutMs = 5_000;
@@ -14,8 +14,8 @@ const lookupTimeoutMs = 5_000;
 /** Tracks the leader, so that calls that only it can handle do not have to be forwarded by another server. */
 export interface LeaderTracker {
 	/**
-	 * Returns the leader's `host:port`, or undefined if it is unknown or did not respond to a ping. In that case, any
-	 * server is used.
+	 * Returns the leader's `host:port`, or undefined if it is unknown or did not respond to a ping. The caller then uses
+	 * any server. Also starts a lookup in the background if one is due.
 	 */
 	current(): string | undefined;
 	/** Called when the tracked server did not respond or is no longer the leader. */

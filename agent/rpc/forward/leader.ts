@@ -9,11 +9,11 @@ import type { ServerConnections } from "./servers.ts";
 const leaderCheckMs = 1_000;
 
 /**
- * Creates the caller that a server uses to reach the leader. It makes each call only once; `route.ts` does the retries,
- * because this server may be the leader by then.
+ * Creates the caller that a server uses to reach the leader. It makes each call only once. Retries are left to
+ * `route.ts`, because this server may have become the leader by the next attempt, and must then handle the call itself.
  *
- * Blocking queries are aborted with `NO_LEADER` when another server takes over, because a leader that has lost power
- * cannot end them itself.
+ * Blocking queries are aborted with `NO_LEADER` when another server takes over, because a previous leader that has
+ * crashed or lost power would never reply to them.
  */
 export function createLeaderCaller(deps: {
 	readonly datacenter: string;
@@ -36,6 +36,8 @@ export function createLeaderCaller(deps: {
 		timer = afterAbout(leaderCheckMs, clock, endWaitsAtPreviousLeaders);
 	}
 
+	// Returns the leader's address. Fails with `NO_LEADER` if it is unknown or this server is now the leader; the caller
+	// then retries.
 	function requireLeader(): string {
 		const address = deps.leaderAddress();
 		if (address !== "" && !deps.leads()) return address;
@@ -51,6 +53,7 @@ export function createLeaderCaller(deps: {
 			const reply = connections.call(requireLeader(), method, argument, options);
 			if (!options.isWait) return reply;
 
+			// Poll for leader changes for as long as at least one blocking query is waiting.
 			if (waitCount++ === 0) timer = afterAbout(leaderCheckMs, clock, endWaitsAtPreviousLeaders);
 			try {
 				return await reply;

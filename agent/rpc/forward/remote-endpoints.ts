@@ -19,9 +19,13 @@ import { statusClient } from "./families/status.ts";
 import { timelineClient } from "./families/timeline.ts";
 import { txnClient } from "./families/txn.ts";
 
-/** All endpoint families that are called over RPC. User events are not included, because they travel by gossip. */
+/**
+ * All groups of endpoints (catalog, KV and so on) that are called over RPC. User events are not included, because they
+ * travel by gossip.
+ */
 export type RemoteEndpoints = Required<Omit<Endpoints, "event">>;
 
+/** Returns endpoints that send every call to a server through `caller`. */
 export function remoteEndpoints(
 	caller: Caller,
 	{ network, clock }: { readonly network: Network; readonly clock: Clock },

@@ -9,8 +9,8 @@ type Decode<Reply> = (encoded: Uint8Array) => Steps<Reply>;
 
 /**
  * Caches the last reply to each request, both as bytes and as a decoded object. If the same bytes arrive again, the
- * same object is returned. Nothing needs decoding, and whatever was derived from the object (such as serialized
- * responses) is shared, as it is on a server.
+ * same object is returned. That saves the decoding, and lets caches that are keyed by the object (such as those for
+ * serialized HTTP responses) work as they do on a server.
  */
 export interface ReplyCache {
 	getOrDecode<Reply>(key: string, encoded: Uint8Array, decode: Decode<Reply>): Steps<Reply>;
@@ -28,6 +28,7 @@ export function createReplyCache(): ReplyCache {
 			// A reply that is cached under the same key was decoded in the same way, so it has the same type.
 			if (cached !== undefined && Buffer.compare(cached.encoded, encoded) === 0) return cached.reply as Reply;
 
+			// A huge reply is not cached, because it would evict most other entries.
 			if (encoded.length > bytesMax / 2) {
 				cache.delete(key);
 				return yield* decode(encoded);

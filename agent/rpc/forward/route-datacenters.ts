@@ -2,13 +2,13 @@ import { type Endpoints, type WriteOptions, wrapMethods } from "../../endpoints/
 
 /**
  * Wraps a server's endpoints so that calls can reach other datacenters. A call whose options specify another datacenter
- * is forwarded there with the same parameters. `own` handles all other calls.
+ * is forwarded there with the same parameters. `ownEndpoints` handle all other calls.
  */
 export function routeToDatacenters<Own extends Endpoints>(deps: {
 	readonly own: Own;
 	/** This server's datacenter. */
 	readonly datacenter: string;
-	/** Fails with `DATACENTER_UNKNOWN`. */
+	/** Returns the endpoints of another datacenter. Fails with `DATACENTER_UNKNOWN`. */
 	readonly endpointsOf: (datacenter: string) => Endpoints;
 }): Own {
 	const { own, datacenter, endpointsOf } = deps;
@@ -21,12 +21,13 @@ export function routeToDatacenters<Own extends Endpoints>(deps: {
 			// throwing.
 			const callRemote = async (target: string, parameters: unknown[]) => find(endpointsOf(target))?.(...parameters);
 			return (...parameters) => {
+				// The last parameter of every routed method is its options object.
 				const target = (parameters.at(-1) as Partial<WriteOptions>).datacenter ?? "";
 				return isRemote(target) ? callRemote(target, parameters) : method(...parameters);
 			};
 		}),
-		// Events need no routing here: `EventEndpoints.fire` sends them to other datacenters, and each agent keeps its own
-		// event list.
+		// The status methods take the datacenter as their only parameter, so they are routed separately. Events need no
+		// routing here: `EventEndpoints.fire` sends them to other datacenters, and each agent keeps its own event list.
 		status: {
 			leader: async (target = "") =>
 				isRemote(target) ? endpointsOf(target).status.leader(target) : status.leader(target),

@@ -15,9 +15,11 @@ import { type Hold, isSafeToRetry, remainingWaitMs } from "./hold.ts";
 export interface RouteDependencies<Own extends Endpoints> {
 	/** This server's endpoints. On a follower, methods that only the leader may handle fail with `NO_LEADER`. */
 	readonly own: Own;
+	/** The endpoints that send calls to the leader. */
 	readonly leader: Endpoints;
 	/** Returns whether this server is the leader and its state is up to date. */
 	readonly leads: () => boolean;
+	/** Retries a call while there is no leader. */
 	readonly hold: Hold;
 	readonly clock: Clock;
 }
@@ -34,15 +36,23 @@ export function routeToLeader<Own extends Endpoints>(deps: RouteDependencies<Own
 	});
 }
 
-/** A stale read that fails locally with one of these codes is retried on the leader. */
+/**
+ * A stale read that fails locally with one of these codes is retried on the leader. Some methods need the leader even
+ * if the caller accepts stale data, and a new token may not have been replicated to this server yet.
+ */
 const retryOnLeaderCodes: ReadonlySet<string> = new Set(["NO_LEADER", "ACL_NOT_FOUND"]);
 
+/**
+ * Returns a method that calls either this server's implementation or the leader's, with retries. The last parameter of
+ * every routed method is its options object.
+ */
 function routeMethod(
 	own: AnyMethod,
 	leader: AnyMethod,
 	kind: MethodKind,
 	{ leads, hold, clock }: Pick<RouteDependencies<Endpoints>, "leads" | "hold" | "clock">,
 ): AnyMethod {
+	/** Makes one attempt: locally on the leader, and on a follower locally only for a stale read. */
 	async function attempt(parameters: unknown[], options: Partial<ReadOptions>): Promise<unknown> {
 		if (leads()) return own(...parameters);
 		if (options.consistency !== "stale") return leader(...parameters);
@@ -54,8 +64,6 @@ function routeMethod(
 			// Do not block again on the leader, because the query has already waited.
 			minIndex = 0;
 		} catch (error) {
-			// Some methods need the leader even if the caller accepts stale data, and this server may not have received a new
-			// token yet.
 			if (!retryOnLeaderCodes.has(errorCode(error) ?? "")) throw error;
 		}
 
@@ -65,7 +73,10 @@ function routeMethod(
 	const isReadOnly = (parameters: unknown[]) =>
 		kind === "read" || (kind === "transaction" && isReadOnlyTxn(parameters[0] as readonly TxnOperation[]));
 
-	/** Makes the call with retries. `beganMs` is when the call arrived, which matters only for blocking queries. */
+	/**
+	 * Makes the call with retries. `startedAtMs` is when the call arrived. It is used only to shorten the wait of a
+	 * blocking query that is retried.
+	 */
 	function callWithRetries(parameters: unknown[], options: Partial<ReadOptions>, beganMs: number): Promise<unknown> {
 		const remainingMs = () => remainingWaitMs(blockingWaitMs(options), clock.monotonicMs() - beganMs);
 		const attemptWithRemainingWait = () => {
@@ -83,11 +94,14 @@ function routeMethod(
 
 	return (...parameters) => {
 		const options = parameters.at(-1) as Partial<ReadOptions>;
+		// Such a write cannot be retried, because its argument is a stream that can be read only once.
 		if (kind === "write once") return attempt(parameters, options);
 
 		const beganMs = blockingWaitMs(options) === 0 ? 0 : clock.monotonicMs();
 		if (!leads()) return callWithRetries(parameters, options, beganMs);
-		// Fast path for most calls: use `hold` only after a failure, because it costs as much CPU time as a small read.
+
+		// Fast path for most calls: the leader calls its own method directly, and sets up retries only after a failure,
+		// because doing so costs as much CPU time as a small read.
 		return (own(...parameters) as Promise<unknown>).catch((error: unknown) => {
 			if (!isSafeToRetry(error, isReadOnly(parameters))) throw error;
 			return callWithRetries(parameters, options, beganMs);
@@ -95,6 +109,7 @@ function routeMethod(
 	};
 }
 
+/** Returns how long a call may block, or 0 if it is not a blocking query. */
 function blockingWaitMs({ minIndex = 0, maxWaitMs = 0 }: Partial<ReadOptions>): number {
 	return minIndex > 0 ? maxWaitMs : 0;
 }

@@ -27,11 +27,14 @@ export type FireEvent = (datacenter: string, event: EncodedEvent) => Promise<voi
 export interface ServedOptions {
 	/** This server's datacenter. */
 	readonly datacenter: string;
-	/** Filters lists for Consul's clients, which leave that to the server. Without it, nothing is filtered. */
+	/**
+	 * Applies filter expressions to lists, because Consul's client agents leave that to the server. Without it, nothing
+	 * is filtered.
+	 */
 	readonly filters?: ResultFilters;
 	/** Broadcasts another agent's user event in the given datacenter. It must check the event's token. */
 	readonly fireEvent?: FireEvent | undefined;
-	/** Returns the state of this server's log. */
+	/** Returns the state of this server's Raft log. */
 	readonly logState?: () => LogState;
 	/** Returns the IDs of the servers in this server's Raft configuration. */
 	readonly raftServers?: () => readonly string[];
@@ -39,7 +42,7 @@ export interface ServedOptions {
 	readonly removedAgents?: () => readonly string[];
 	/** Returns this server's own time, which other agents compare with theirs. */
 	readonly nowMs?: () => number;
-	/** Explains requests on behalf of client agents. It must check the token. */
+	/** Explains to a client agent why ACLs allow or deny a request. It must check the caller's token. */
 	readonly explain?: Explain;
 	/**
 	 * Returns the `auto_encrypt` settings, or undefined if Consul's client agents are not issued a certificate at

@@ -7,7 +7,7 @@ import type { CallOptions } from "../wire/rpc-stream.ts";
 
 /** Keeps one connection to each server, opened on first use. Addresses are `host:port`. */
 export interface ServerConnections {
-	/** Fails as `RpcClient.call` does. */
+	/** Calls a method on the server at `address`. Fails with the same errors as `RpcClient.call`. */
 	call<Argument, Reply>(
 		address: string,
 		method: CalledMethod<Argument, Reply>,
@@ -15,8 +15,8 @@ export interface ServerConnections {
 		options: CallOptions,
 	): Promise<Reply>;
 	/**
-	 * Aborts blocking queries with `NO_LEADER` on all servers except the leader. Writes continue, because they cannot be
-	 * retried.
+	 * Aborts blocking queries with `NO_LEADER` on all servers except the leader. Writes are left running, because an
+	 * aborted write could not be retried safely.
 	 */
 	endWaitsExcept(leader: string): void;
 	/** Closes the connections to all servers that are not listed. */
@@ -32,6 +32,7 @@ export function createServerConnections(deps: {
 	const { clock } = deps;
 	const clients = new Map<string, RpcClient>();
 	const deadlines: Deadlines = createDeadlines(clock);
+	// When the network's TLS settings change, reconnect so that the new settings take effect.
 	deps.network.onChanged?.(() => Promise.all([...clients.values()].map((client) => client.replace())));
 
 	function getOrCreateClient(address: string): RpcClient {
@@ -63,7 +64,7 @@ export function createServerConnections(deps: {
 	};
 }
 
-/** Makes one call on a new connection, which is closed afterwards. Fails as `RpcClient.call` does. */
+/** Makes one call on a new connection, which is closed afterwards. Fails with the same errors as `RpcClient.call`. */
 export async function callServer<Argument, Reply>(
 	deps: { readonly network: Network; readonly clock: Clock },
 	address: string,

@@ -4,11 +4,14 @@ import { deregisterUpdate, registerUpdate } from "./health-updates.ts";
 import { encodeBatch, encodeEvent } from "./messages.ts";
 
 /**
- * A snapshot part is complete when it reaches this size. That is a few hundred instances, which take milliseconds to
- * encode. Clients accept up to 4 MiB.
+ * A snapshot (the complete list of a service's instances) is sent in parts, and a new part begins once the current one
+ * reaches this size. That is a few hundred instances, which take milliseconds to encode. Clients accept up to 4 MiB.
  */
 const partBytesMax = 64 * 1024;
-/** A change larger than this is sent as a new snapshot, because a snapshot can be sent in parts. */
+/**
+ * If the event for a change would exceed this size, a new snapshot is sent instead, because only a snapshot can be
+ * split into parts.
+ */
 const changeBytesMax = 128 * 1024;
 
 type Instances = readonly InstanceRecord[];
@@ -60,9 +63,12 @@ class Batch {
 	}
 }
 
-/** The change from one list to the next. `event` is undefined if subscribers see no difference. */
+/** The cached change from one list to the next. `event` has the same meaning as the result of `HealthEvents.change`. */
 interface Change {
-	/** A weak reference, so that a slow subscriber does not keep every later list in memory. */
+	/**
+	 * The newer list. The reference is weak, so that a slow subscriber that holds an old list does not keep every later
+	 * list in memory.
+	 */
 	readonly to: WeakRef<object>;
 	readonly index: number;
 	readonly event: Uint8Array | "large" | undefined;
@@ -83,7 +89,7 @@ export class HealthEvents {
 
 	/**
 	 * Returns the event that turns the first list into the second, or undefined if both have the same content. Returns
-	 * `large` if the caller should send a new snapshot instead, because an event cannot be split into parts.
+	 * `"large"` if the event would be too large; the caller must then send a new snapshot instead.
 	 */
 	change(from: Instances, to: Instances, index: number): Uint8Array | "large" | undefined {
 		if (from === to) return undefined;
@@ -110,6 +116,7 @@ function encodeChange(from: Instances, to: Instances, index: number): Uint8Array
 		batch.add(registerUpdate(instance));
 	}
 
+	// The instances that are still unmatched are not in the new list.
 	for (const removed of before.values()) {
 		if (batch.bytes >= changeBytesMax) return "large";
 		batch.add(deregisterUpdate(removed));
@@ -118,6 +125,7 @@ function encodeChange(from: Instances, to: Instances, index: number): Uint8Array
 	return batch.bytes === 0 ? undefined : batch.finish();
 }
 
+/** Identifies an instance by its node and service ID. The length prefix keeps `ab` + `c` distinct from `a` + `bc`. */
 function instanceKey({ node, service }: InstanceRecord): string {
 	return `${node.node.length} ${node.node}${service.id}`;
 }

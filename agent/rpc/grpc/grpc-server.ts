@@ -7,15 +7,15 @@ import { toDuplex } from "./connection-duplex.ts";
 import { decodeSubscribeRequest, type SubscribeRequest } from "./messages.ts";
 import type { Subscriptions } from "./subscription.ts";
 
-/** Limits the subscriptions on one connection. Additional ones wait in the client. */
+/** Limits the concurrent subscriptions on one connection. The client queues any additional ones. */
 const streamsMax = 16_384;
 /** Limits the size of a request, which contains only a service name, a datacenter name and a token. */
 const requestBytesMax = 64 * 1024;
 /** Limits the memory that Node uses for the open streams and unsent data of one connection. */
 const sessionMegabytesMax = 256;
 /**
- * The interval between pings, and how long a peer may take to reply before it is considered gone. Both values are the
- * same as for yamux.
+ * The interval between pings, and how long a peer may take to reply before it is considered gone. Both values match
+ * those of the RPC connections (`wire/yamux.ts`).
  */
 const pingEveryMs = 30_000;
 const pingTimeoutMs = 10_000;
@@ -25,7 +25,10 @@ const drainMs = 1_000;
 
 const { status } = grpc;
 
-/** Statuses for the errors that clients have to tell apart. All others are sent as `UNKNOWN`, as in Consul. */
+/**
+ * Maps error codes to gRPC statuses, for the errors that clients must distinguish. All others are sent as `UNKNOWN`, as
+ * in Consul.
+ */
 const statuses: Readonly<Record<string, number>> = {
 	SUBSCRIPTION_INVALID: status.INVALID_ARGUMENT,
 	SUBSCRIPTION_STALE: status.ABORTED,
@@ -35,8 +38,8 @@ const statuses: Readonly<Record<string, number>> = {
 };
 
 /**
- * Replies to requests about peered clusters: an empty list, which contains only the index (field 2), and "no such
- * peer".
+ * The protobuf replies to requests about peered clusters, which disco does not support. The first is an empty list, in
+ * which only the index (field 2) is set, to 1. The second is an empty message, which means "no such peer".
  */
 const noPeers = Uint8Array.of(0x10, 1);
 const noPeer = new Uint8Array();
@@ -46,13 +49,17 @@ type Call = ServerWritableStream<SubscribeRequest, Uint8Array>;
 export interface GrpcServer {
 	/** Resolves when the connection has closed. Never throws. */
 	serve(connection: Connection): Promise<void>;
-	/** Ends all subscriptions, because their views belong to the state before the restore. */
+	/**
+	 * Ends all subscriptions. Called after a snapshot has been restored, because the subscribers' data comes from the
+	 * previous state.
+	 */
 	restored(): void;
 	close(): void;
 }
 
 /** Returns a gRPC server for connections that the server port has accepted. */
 export function createGrpcServer(subscriptions: Subscriptions): GrpcServer {
+	// The subscriptions in progress, each with the signal that aborts it.
 	const openCalls = new Map<Call, CallEnd>();
 	const server = new grpc.Server({
 		"grpc.max_concurrent_streams": streamsMax,
@@ -116,8 +123,8 @@ export function createGrpcServer(subscriptions: Subscriptions): GrpcServer {
 	}
 
 	/**
-	 * Aborts all calls. Consul's clients then subscribe again, without interrupting the blocking queries that they are
-	 * serving.
+	 * Aborts all calls with the status `ABORTED`. That status makes Consul's clients subscribe again, without
+	 * interrupting the blocking queries that they are serving.
 	 */
 	function abortAll(details: string): void {
 		for (const [call, end] of [...openCalls]) {
@@ -129,7 +136,8 @@ export function createGrpcServer(subscriptions: Subscriptions): GrpcServer {
 	return {
 		async serve(connection) {
 			const duplex = toDuplex(connection);
-			// Errors reach the code that reads or writes the stream, so the event can be ignored.
+			// Errors also reach the code that reads or writes the stream. This listener only keeps the event from crashing
+			// the process.
 			duplex.on("error", () => undefined);
 			const closed = new Promise<void>((resolve) => void duplex.once("close", () => resolve()));
 
@@ -146,8 +154,9 @@ export function createGrpcServer(subscriptions: Subscriptions): GrpcServer {
 }
 
 /**
- * Ignores calls whose stream was closed before the server saw them. grpc-js would reply to some of them, such as calls
- * to unknown methods. That throws an exception that cannot be caught and would crash the agent.
+ * Patches the server's HTTP/2 listeners so that they skip streams that are already closed. grpc-js would otherwise try
+ * to reply on some of them, for example to calls of unknown methods. That throws an exception that cannot be caught and
+ * would crash the agent.
  */
 function ignoreClosedStreams(server: grpc.Server): void {
 	const { http2Servers } = server as unknown as { readonly http2Servers: ReadonlyMap<Http2Server, unknown> };

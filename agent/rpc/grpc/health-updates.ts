@@ -8,7 +8,8 @@ export function registerUpdate(instance: InstanceRecord) {
 }
 
 /**
- * Returns the update for an instance that was removed. It has no checks, because subscribers only look at the names.
+ * Returns the update for an instance that was removed. The checks are omitted, because subscribers only need to
+ * identify the node and the service.
  */
 export function deregisterUpdate(instance: InstanceRecord) {
 	return { Op: catalogOps.deregister, CheckServiceNode: instanceMessage({ ...instance, checks: [] }) };

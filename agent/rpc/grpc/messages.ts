@@ -9,8 +9,8 @@ import {
 } from "../../structs/index.ts";
 
 /**
- * The fields of a message, each as `name: "type number"`. Put `repeated` before the type for a list, or `map` for a map
- * with string keys.
+ * The fields of a protobuf message. Each is described by its type and field number, as in `Key: "string 1"`. The type
+ * can be preceded by `repeated` for a list, or by `map` for a map with string keys.
  */
 type Fields = Readonly<Record<string, string>>;
 
@@ -23,7 +23,8 @@ const definitions: Readonly<Record<string, Fields>> = {
 	SubscribeRequest: {
 		Topic: "uint32 1",
 		/**
-		 * `Key`, `Namespace`, `Partition` and `PeerName` are sent by clients before 1.14, which do not support subjects.
+		 * Clients before Consul 1.14 do not support `NamedSubject`, and send `Key`, `Namespace`, `Partition` and `PeerName`
+		 * at this level instead.
 		 */
 		Key: "string 2",
 		Token: "string 3",
@@ -43,7 +44,10 @@ const definitions: Readonly<Record<string, Fields>> = {
 		ServiceHealth: "ServiceHealthUpdate 10",
 	},
 	EventBatch: { Events: "repeated Event 1" },
-	/** An `Event` with a batch whose events are already encoded. Its bytes are the same as those of `Event`. */
+	/**
+	 * A variant of `Event` for batching events that are already encoded. It produces the same bytes as an `Event` with an
+	 * `EventBatch`, without encoding the events again.
+	 */
 	EncodedBatchEvent: { Index: "uint64 1", EventBatch: "EncodedBatch 4" },
 	EncodedBatch: { Events: "repeated bytes 1" },
 	ServiceHealthUpdate: { Op: "uint32 1", CheckServiceNode: "CheckServiceNode 2" },
@@ -70,6 +74,7 @@ const root = protobuf.Root.fromJSON({
 	),
 });
 
+/** Converts a field description such as `repeated Event 1` to the form that protobufjs expects. */
 function parseField(text: string) {
 	const [id = "", type = "", rule] = text.split(" ").reverse();
 	if (rule === "map") return { keyType: "string", type, id: Number(id) };
@@ -88,17 +93,20 @@ export const catalogOps = { register: 0, deregister: 1 } as const;
 /** A client's request for a subscription. */
 export interface SubscribeRequest {
 	readonly topic: number;
-	/** Undefined if the client subscribes to everything in the topic. */
+	/** The name of the service; undefined if the client subscribes to everything in the topic. */
 	readonly key: string | undefined;
 	readonly token: string;
-	/** The index of the subscriber's current view; 0 if it has none. */
+	/** The index of the data that the subscriber already has; 0 if it has none. */
 	readonly index: number;
 	/** Empty for the server's own datacenter. */
 	readonly datacenter: string;
 	readonly peerName: string;
 }
 
-/** Fails with a `RangeError` or an `Error` of protobufjs if the bytes are not a valid request. */
+/**
+ * Decodes a subscription request. Throws a `RangeError` or another error from protobufjs if the bytes are not a valid
+ * request.
+ */
 export function decodeSubscribeRequest(encoded: Uint8Array): SubscribeRequest {
 	const decoded = requestType.toObject(requestType.decode(encoded), { longs: Number, defaults: true });
 	const { Topic, Token, Index, Datacenter, NamedSubject: named } = decoded;
@@ -130,7 +138,7 @@ export function encodeBatch(index: number, events: readonly Uint8Array[]): Uint8
 	return encodedBatchEventType.encode({ Index: index, EventBatch: { Events: events } }).finish();
 }
 
-/** Returns the event's fields as a plain object, without those that are zero. */
+/** Decodes an event to a plain object, omitting the fields that have their zero value. */
 export function decodeEvent(encoded: Uint8Array): Readonly<Record<string, unknown>> {
 	return eventType.toObject(eventType.decode(encoded), { longs: Number });
 }

@@ -21,6 +21,10 @@ export interface Subscriptions {
 	open(request: SubscribeRequest, signal: EndSignal): AsyncGenerator<Uint8Array>;
 }
 
+/**
+ * Creates the subscriptions through which Consul's clients follow the health of a service. A subscription begins with a
+ * snapshot of all instances, and then sends an event for each change, which it detects with blocking queries.
+ */
 export function createSubscriptions({ health }: { readonly health: Pick<HealthEndpoints, "service"> }): Subscriptions {
 	const events = new HealthEvents();
 
@@ -35,6 +39,7 @@ export function createSubscriptions({ health }: { readonly health: Pick<HealthEn
 	}
 
 	async function* follow(request: SubscribeRequest, signal: EndSignal): AsyncGenerator<Uint8Array> {
+		// Disco has no config entries, so send an empty snapshot to new subscribers and then stay idle.
 		if (configEntryTopics.includes(request.topic)) {
 			if (request.index === 0) yield encodeEvent({ Index: 1, EndOfSnapshot: true });
 			return waitForAbort(signal);
@@ -42,13 +47,16 @@ export function createSubscriptions({ health }: { readonly health: Pick<HealthEn
 
 		const key = requireKey(request);
 		const options = { datacenter: request.datacenter, token: request.token, consistency: "stale", signal } as const;
-		// Disco supports neither the mesh nor peers, so these lists are always empty.
+
+		// Disco supports neither the service mesh nor cluster peering, so subscriptions to those always see an empty list.
 		const isEmpty = request.topic === topics.serviceHealthConnect || request.peerName !== "";
 		const read = async (wait: Pick<ReadOptions, "minIndex" | "maxWaitMs">) => {
 			const reply = await health.service(key, { ...options, ...wait });
 			return isEmpty ? { ...reply, value: noInstances } : reply;
 		};
 
+		// Send a snapshot, unless the subscriber is resuming and already has the current state. A subscriber with older
+		// data must first be told to discard it.
 		let last = await read({ minIndex: 0, maxWaitMs: waitMs });
 		if (request.index !== last.index) {
 			if (request.index > 0) yield encodeEvent({ Index: last.index, NewSnapshotToFollow: true });
@@ -61,6 +69,7 @@ export function createSubscriptions({ health }: { readonly health: Pick<HealthEn
 				throw new DiscoError("SUBSCRIPTION_STALE", "the state has gone back to an older index; subscribe again", {
 					retryable: true,
 				});
+
 			// If the list differs although the state has not changed, then the token's permissions have changed.
 			if (next.index === last.index && next.value !== last.value)
 				throw new DiscoError("SUBSCRIPTION_STALE", "the token's permissions have changed; subscribe again", {
@@ -87,7 +96,7 @@ export function createSubscriptions({ health }: { readonly health: Pick<HealthEn
 	};
 }
 
-/** Waits until the subscription ends. Nothing is sent, because config entries are not supported. */
+/** Resolves when the signal is aborted. */
 function waitForAbort(signal: EndSignal): Promise<void> {
 	return new Promise((resolve) => {
 		if (signal.aborted) resolve();
@@ -95,7 +104,7 @@ function waitForAbort(signal: EndSignal): Promise<void> {
 	});
 }
 
-/** Returns the service that the client subscribes to. */
+/** Returns the name of the service that the client subscribes to. Fails with `SUBSCRIPTION_INVALID`. */
 function requireKey({ topic, key }: SubscribeRequest): string {
 	const isKnownTopic = Object.values<number>(topics).includes(topic);
 	if (isKnownTopic && key !== undefined && key !== "") return key;

@@ -19,8 +19,8 @@ import {
 } from "../../structs/index.ts";
 import { queryMeta, queryOptions } from "./common.ts";
 
-// Field names and their order match Consul's. Fields that only newer versions of Consul have are omitted if they are
-// empty.
+// The MessagePack codecs for the requests and replies of the ACL RPC methods. Field names and their order match
+// Consul's. Fields that only newer versions of Consul have are omitted if they are empty.
 
 /** Requests */
 
@@ -112,6 +112,7 @@ export const authMethodListResponse = struct({ AuthMethods: list(authMethodMsgpa
 export const bindingRuleResponse = struct({ BindingRule: nullable(bindingRuleMsgpack), ...queryMeta });
 export const bindingRuleListResponse = struct({ BindingRules: list(bindingRuleMsgpack), ...queryMeta });
 
+/** The permissions that tokens have used without a matching rule. This message exists only in disco. */
 const tokenUses = list(
 	struct({
 		AccessorID: string,

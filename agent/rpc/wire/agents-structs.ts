@@ -1,13 +1,14 @@
 import { bool, list, string, struct } from "../../../lib/msgpack/index.ts";
 
-// Messages about actions for other agents. They exist only in disco.
+// The RPC messages for actions (maintenance or deregistration) that one agent requests from another. The leader queues
+// the action, and the target agent fetches it and reports the outcome. These messages exist only in disco.
 
 const action = { Kind: string, ServiceID: string, Enable: bool, Reason: string };
 
 export const agentActionRequest = struct({ Datacenter: string, Node: string, ...action, Token: string });
 export const takeActionsRequest = struct({ Datacenter: string, Node: string, Token: string });
 export const pendingActions = struct({ Actions: list(struct({ ID: string, ServiceName: string, ...action })) });
-/** `Code` is empty if the action succeeded. */
+/** The target agent's report about an action. `Code` is an error code, or empty if the action succeeded. */
 export const actionOutcome = struct({
 	Datacenter: string,
 	Node: string,

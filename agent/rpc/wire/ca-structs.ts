@@ -1,7 +1,10 @@
 import { bool, bytes, i64, list, string, struct, u64Exact } from "../../../lib/msgpack/index.ts";
 import { queryMeta, raftIndex } from "./common.ts";
 
-/** The certificates that clients trust. Field names and their order match Consul's. */
+/**
+ * The RPC message that lists the CA's root certificates, which clients trust. Field names and their order match
+ * Consul's.
+ */
 const rootFields = {
 	ActiveRootID: string,
 	TrustDomain: string,
@@ -55,7 +58,7 @@ export const autoEncryptReply = struct({
 	VerifyServerHostname: bool,
 });
 
-/** The remaining messages exist only in disco. */
+/** This message and the following ones exist only in disco. */
 export const signServiceRequest = struct({ Datacenter: string, Service: string, PublicKey: string, Token: string });
 export const signAgentRequest = struct({
 	Datacenter: string,

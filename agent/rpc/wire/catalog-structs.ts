@@ -19,6 +19,9 @@ import {
 } from "../../structs/index.ts";
 import { empty, queryMeta, queryOptions, querySource, raftIndex } from "./common.ts";
 
+// The MessagePack codecs for the RPC messages about the catalog and health. Names follow Consul's structs, in which
+// "indexed" marks a reply that carries query metadata such as the index.
+
 const stringMap = recordOf(string);
 
 export const checkServiceNode = struct({
@@ -134,7 +137,7 @@ export const indexedServiceDump = struct({
 });
 export const indexedNodeDump = struct({ ImportedDump: list(nodeInfo), Dump: list(nodeInfo), ...queryMeta });
 
-/** `Known` is the version of the list that the caller has. */
+/** Requests the summaries of all services or nodes. `Known` is the version of the list that the caller already has. */
 export const summariesRequest = struct({ Datacenter: string, Known: string, ...queryOptions });
 /**
  * The changes since version `Base`, or the whole list if `Base` is empty. `Items` are summaries in JSON, and `Removed`
@@ -158,7 +161,7 @@ export const serviceChangesResponse = struct({
 const healthCount = struct({ Name: string, Total: i64, Passing: i64, Warning: i64, Critical: i64 });
 export type WireHealthCount = Infer<typeof healthCount>;
 
-/** Consul's reply has no query metadata, and its clients ignore the metadata that we add. */
+/** Consul's reply has no query metadata. Disco adds it anyway, which is safe because Consul's clients ignore it. */
 export const catalogOverview = struct({
 	Nodes: list(healthCount),
 	Services: list(healthCount),
@@ -167,5 +170,5 @@ export const catalogOverview = struct({
 });
 export type WireNodeInfo = Infer<typeof nodeInfo>;
 
-/** The services behind a service mesh gateway. The list is always empty. */
+/** The services behind a service mesh gateway. The list is always empty, because disco has no service mesh. */
 export const indexedGatewayServices = struct({ Services: list(empty), ...queryMeta });

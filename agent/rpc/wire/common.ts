@@ -12,8 +12,8 @@ export const queryOptions = {
 	RequireConsistent: bool,
 	UseCache: bool,
 	/**
-	 * By default, DNS accepts data that is ten years old. That is more nanoseconds than a JavaScript number can hold
-	 * exactly.
+	 * Clamped, because DNS by default accepts data that is ten years old, which is more nanoseconds than a JavaScript
+	 * number can hold exactly.
 	 */
 	MaxStaleDuration: u64Clamped,
 	MaxAge: u64Clamped,

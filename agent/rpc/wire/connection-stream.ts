@@ -3,8 +3,8 @@ import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import type { ServedStream } from "./serve-rpc.ts";
 
 /**
- * Adapts a whole connection to a single stream of calls. It reads one chunk ahead, and fetches the next one only after
- * that chunk has been taken.
+ * Presents a connection without multiplexing as one stream of RPC calls. It buffers a single chunk, and reads the next
+ * one only after that chunk has been taken, so that a slow reader applies backpressure.
  */
 export class ConnectionStream implements ServedStream {
 	readonly #connection: Connection;

@@ -1,7 +1,10 @@
 import { bool, string, struct, u64 } from "../../../lib/msgpack/index.ts";
 import { queryMeta, queryOptions } from "./common.ts";
 
-/** The reports and lists are JSON, as in the HTTP API. */
+/**
+ * The RPC messages about consumers, the programs that use the agents. They exist only in disco. Reports, queries and
+ * results are JSON strings, in the same format as in the HTTP API.
+ */
 export const reportConsumersRequest = struct({ Datacenter: string, Node: string, Report: string, Token: string });
 export const consumersRequest = struct({ Datacenter: string, Kind: string, Name: string, ...queryOptions });
 export const consumersResponse = struct({ Consumers: string, ...queryMeta });
@@ -24,6 +27,10 @@ export const requestLogRequest = struct({
 	...queryOptions,
 });
 export const requestLogResponse = struct({ Log: string, ...queryMeta });
+/**
+ * A balancer's long poll: `Turn` carries the result of its previous query, and `Question` in the reply is the next
+ * query, or empty.
+ */
 export const balancerTurnRequest = struct({ Datacenter: string, Node: string, Turn: string, ...queryOptions });
 export const balancerTurnResponse = struct({ Question: string, ...queryMeta });
 export const trafficRequest = struct({ Datacenter: string, Question: string, ...queryOptions });

@@ -1,8 +1,8 @@
 import { string, struct } from "../../../lib/msgpack/index.ts";
 import { queryMeta, queryOptions } from "./common.ts";
 
-// Messages about the enrollment of agents in a secure cluster. They exist only in disco. Arguments and results are
-// JSON, because these calls are rare.
+// The RPC messages about the enrollment of agents in a secure cluster. They exist only in disco. Arguments and results
+// are JSON strings, because these calls are too rare to need a more efficient encoding.
 
 export const enrollmentRequest = struct({ Datacenter: string, Method: string, Argument: string, Token: string });
 export const enrollmentReply = struct({ Result: string });

@@ -20,11 +20,14 @@ export const firstBytes = {
 
 /** The methods that Consul's client agents may call before they have a certificate. */
 const methodsWithoutCertificate: ReadonlySet<string> = new Set(["AutoEncrypt.Sign", "AutoConfig.InitialConfiguration"]);
-/** Limits how many bytes such an agent may send, and how long its connection stays open. */
+/** Limits how many bytes an agent without a certificate may send, and how long its connection stays open. */
 const withoutCertificateBytesMax = 64 * 1024;
 const withoutCertificateTimeoutMs = 10_000;
 
-/** Maps the protocol that native TLS negotiates (ALPN) to the first byte that it replaces. */
+/**
+ * A peer can also open the connection directly with a TLS handshake ("native TLS"), and select the protocol with ALPN
+ * instead of a first byte. This maps each ALPN name to the equivalent first byte.
+ */
 export const nativeProtocols: Readonly<Record<string, number>> = {
 	"consul/rpc-single": firstBytes.rpc,
 	"consul/raft": firstBytes.raft,
@@ -41,9 +44,12 @@ export interface AdmittedConnection {
 	readonly connection: Connection;
 	/** The first byte that corresponds to the protocol that the peer negotiated with native TLS. */
 	readonly firstByte?: number;
-	/** If set, this peer's Raft calls are rejected for this reason. */
+	/** If set, the peer may not open a Raft connection, and this is the reason. */
 	readonly raftRefusal?: string;
-	/** A value known only to the two ends of this connection. It is set if the peer wants to join the cluster. */
+	/**
+	 * Set if the peer wants to join the cluster. It is a channel binding: a value that only the two ends of this TLS
+	 * connection know.
+	 */
 	readonly joinBinding?: Uint8Array;
 	/** Called when the connection has closed. */
 	readonly onEnd?: () => void;
@@ -64,7 +70,7 @@ export interface ServerPortOptions {
 	 */
 	readonly connectionsPerAddressMax?: number;
 	readonly methods: ReadonlyMap<string, ServedMethod>;
-	/** Decides when calls run. Without it, they run immediately. */
+	/** Queues calls while the server is busy. Without it, they run immediately. */
 	readonly queue?: FairQueue;
 	/** Handles Raft connections, after the first byte. */
 	readonly onRaft: (connection: Connection) => Promise<void>;
@@ -85,7 +91,8 @@ export interface ServerPortOptions {
 
 /**
  * Listens on the single port that carries all connections between servers, and between clients and servers. Connections
- * with an unknown first byte are closed. `close` resolves when the writes in progress have been replied to.
+ * with an unknown first byte are closed. The listener's `close` resolves once the writes in progress have received
+ * their replies.
  */
 export async function listenOnServerPort(options: ServerPortOptions): Promise<Listener> {
 	const connectionCounts = new Map<string, number>();
@@ -146,6 +153,7 @@ async function serve(options: ServerPortOptions, accepted: Connection, sessions:
 		const firstByte = admitted.firstByte ?? (await incoming.byte());
 		timer?.cancel();
 
+		// The protocol's handler sees the connection without the first byte.
 		const rest: Connection = {
 			remote: connection.remote,
 			incoming: incoming.rest(),
@@ -154,7 +162,7 @@ async function serve(options: ServerPortOptions, accepted: Connection, sessions:
 		};
 		await dispatch({ ...options, sessions }, admitted, firstByte, rest);
 	} catch (error) {
-		// Any other error means that the peer disconnected before it selected a protocol, which is not worth reporting.
+		// Only TLS failures are reported. Any other error means that the peer disconnected before it selected a protocol.
 		if (error instanceof DiscoError && refusalCodes.has(error.code)) options.onRefused?.(accepted.remote, error);
 	}
 
@@ -172,6 +180,7 @@ async function serveWithoutCertificate({ clock, methods }: ServerPortOptions, co
 	timer.cancel();
 }
 
+/** Passes chunks through, and ends the stream when their total size exceeds `bytesMax`. */
 async function* limitBytes(chunks: AsyncIterable<Uint8Array>, bytesMax: number): AsyncGenerator<Uint8Array> {
 	let sizeBytes = 0;
 	for await (const chunk of chunks) {
@@ -181,6 +190,7 @@ async function* limitBytes(chunks: AsyncIterable<Uint8Array>, bytesMax: number):
 	}
 }
 
+/** Hands a connection to the handler of the protocol that its first byte selects. */
 async function dispatch(
 	{ sessions, methods, queue, onRaft, onSnapshot, onGrpc }: ServerPortOptions & { readonly sessions: ServedSessions },
 	{ raftRefusal }: AdmittedConnection,

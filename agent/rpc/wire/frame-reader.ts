@@ -1,6 +1,6 @@
 import { decodeFrame, type FrameHeader, frameHeaderBytes } from "./yamux-frame.ts";
 
-/** Handles the frames that a session receives. */
+/** Handles the frames that a yamux session receives. */
 export interface FrameHandler {
 	/** Returns the number of body bytes that follow the header. */
 	onHeader(header: FrameHeader): number;
@@ -12,7 +12,10 @@ export interface FrameHandler {
 	onEnd(header: FrameHeader): void;
 }
 
-/** Splits a stream's chunks into frames as they arrive, without copying. Parts of a body are passed on immediately. */
+/**
+ * Splits a connection's chunks into yamux frames as they arrive. Parts of a body are passed on immediately, without
+ * copying.
+ */
 export class FrameReader {
 	readonly #handler: FrameHandler;
 	/** Buffers a header that has only partly arrived. */
@@ -26,11 +29,16 @@ export class FrameReader {
 		this.#handler = handler;
 	}
 
-	/** Fails with `YAMUX_INVALID`, or with any error of the handler. Do not call it again after an error. */
+	/**
+	 * Processes the next chunk. Fails with `YAMUX_INVALID`, or with any error of the handler. Do not call it again after
+	 * an error.
+	 */
 	push(chunk: Uint8Array): void {
-		for (let offset = 0; offset < chunk.length; )
-			offset =
-				this.#header === undefined ? this.#takeHeader(chunk, offset) : this.#takeBody(this.#header, chunk, offset);
+		let offset = 0;
+		while (offset < chunk.length) {
+			if (this.#header === undefined) offset = this.#takeHeader(chunk, offset);
+			else offset = this.#takeBody(this.#header, chunk, offset);
+		}
 	}
 
 	/** Reads header bytes from the chunk, and returns the offset after them. */
@@ -57,6 +65,7 @@ export class FrameReader {
 		else this.#header = header;
 	}
 
+	/** Passes the chunk's body bytes to the handler, and returns the offset after them. */
 	#takeBody(header: FrameHeader, chunk: Uint8Array, offset: number): number {
 		const part = chunk.subarray(offset, offset + this.#remainingBytes);
 		this.#remainingBytes -= part.length;

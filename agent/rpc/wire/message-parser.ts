@@ -5,10 +5,16 @@ import { type Readable, Reader, readInSteps, ValueEndFinder } from "../../../lib
 import { nodeClock } from "../../../lib/node/index.ts";
 import type { Parse } from "../../util/stream/index.ts";
 
-/** A codec, or a reader that needs the value's encoded bytes. */
+/**
+ * Decodes a reply: either a codec, or an object that receives the encoded bytes, for example to look them up in a
+ * cache.
+ */
 export type ReplyReader<Value> = Readable<Value> | { readEncoded(encoded: Uint8Array): Steps<Value> };
 
-/** Limits for the argument of a call. */
+/**
+ * Limits the argument of a call: its total number of MessagePack values, its number of maps, and the members of any one
+ * map.
+ */
 const valuesMax = 524_288;
 const mapsMax = 65_536;
 const membersMax = 65_536;
@@ -18,9 +24,9 @@ const smallValuesMax = 4096;
 const smallBytesMax = 32 * 1024;
 
 /**
- * Returns a parser that decodes a value once, when all of it has arrived. Until then, it only scans for the end of the
- * value, resuming where the previous scan stopped. It is meant for headers, because it never yields to the event loop.
- * Fails with `MESSAGE_TOO_LARGE`.
+ * Returns a parser for one MessagePack value. While the value is incomplete, each call only scans the new bytes for its
+ * end, resuming where the previous scan stopped. The value is decoded once, when all of it has arrived. This parser is
+ * meant for small values such as headers, because it never yields to the event loop. Fails with `MESSAGE_TOO_LARGE`.
  */
 export function messageParser<Value>(codec: Readable<Value>): Parse<Value> {
 	const end = new ValueEndFinder();
@@ -33,8 +39,11 @@ export function messageParser<Value>(codec: Readable<Value>): Parse<Value> {
 }
 
 /**
- * One of three results: the argument of a call, the steps that read a long argument, or a `MESSAGE_TOO_LARGE` error if
- * the argument was skipped.
+ * The result of parsing a call's argument:
+ *
+ * - `argument`: the decoded value, if it is small.
+ * - `steps`: a generator that decodes a large value in time slices.
+ * - `refusal`: a `MESSAGE_TOO_LARGE` error, if the value exceeds a limit and was skipped.
  */
 export type ParsedArgument<Value> =
 	| { readonly argument: Value }
@@ -66,8 +75,8 @@ function tooLarge(excess: string): DiscoError {
 }
 
 /**
- * Works like `messageParser` for replies, which can be long lists. A long reply is read in time slices, so its value is
- * a promise.
+ * Works like `messageParser` for replies, which can be long lists. A long reply is decoded in time slices, so the
+ * parser returns a promise in place of its value.
  */
 export function replyParser<Value>(reply: ReplyReader<Value>): Parse<Value | Promise<Value>> {
 	const end = new ValueEndFinder();

@@ -18,8 +18,8 @@ export interface MessageSource {
 }
 
 /**
- * Reads messages without waiting, so that a call does not need a promise for each of its steps. Data that is not needed
- * yet stays in the source.
+ * Reads messages synchronously from the data that has arrived, which saves an RPC call from creating a promise for each
+ * header and body. Data that is not needed yet stays in the source.
  */
 export class MessageReader {
 	readonly #source: MessageSource;
@@ -31,8 +31,8 @@ export class MessageReader {
 
 	/**
 	 * Returns the next value, or undefined if more data must arrive first. In that case, call it again later with the
-	 * same parser. Fails with the source's `ending`, with `STREAM_ENDED` if the source ends in the middle of a message,
-	 * with `MESSAGE_TOO_LARGE`, or with any error of the parser.
+	 * same parser. Fails with the source's `endReason`, with `STREAM_ENDED` if the source ends in the middle of a
+	 * message, with `MESSAGE_TOO_LARGE`, or with any error of the parser.
 	 */
 	read<Value>(parse: Parse<Value>): { readonly value: Value } | undefined {
 		for (;;) {

@@ -8,6 +8,7 @@ export function encodeMessage(write: (writer: Writer) => void): Uint8Array {
 	try {
 		write(sharedWriter);
 	} catch (error) {
+		// Discard the partial output, so that it does not end up in the next message.
 		sharedWriter.finish();
 		throw error;
 	}

@@ -171,7 +171,7 @@ export const methods = {
 	sign: method("ConnectCA.Sign", signRequest, issuedCertificate),
 	autoEncryptSign: method("AutoEncrypt.Sign", signRequest, autoEncryptReply),
 
-	/** Only disco has the methods whose names begin with `Disco`. */
+	/** The methods whose names begin with `Disco.` do not exist in Consul. */
 	serviceChanges: method("Disco.ServiceChanges", serviceChangesRequest, serviceChangesResponse),
 	serviceSummaries: method("Disco.ServiceSummaries", summariesRequest, summariesResponse),
 	nodeSummaries: method("Disco.NodeSummaries", summariesRequest, summariesResponse),

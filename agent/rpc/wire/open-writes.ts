@@ -1,4 +1,7 @@
-/** Counts the calls in progress that cannot be retried safely, so that a server can finish them before it stops. */
+/**
+ * Counts the write calls in progress, so that a server can finish them before it stops. Callers cannot safely retry an
+ * interrupted write.
+ */
 export class OpenWrites {
 	#count = 0;
 	#idleWaiters: (() => void)[] = [];
@@ -12,7 +15,7 @@ export class OpenWrites {
 		if (this.#count === 0) for (const resolve of this.#idleWaiters.splice(0)) resolve();
 	}
 
-	/** Resolves when no such call is in progress. */
+	/** Resolves when no write is in progress. */
 	none(): Promise<void> {
 		return this.#count === 0 ? Promise.resolve() : new Promise((resolve) => void this.#idleWaiters.push(resolve));
 	}

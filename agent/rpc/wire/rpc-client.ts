@@ -10,13 +10,18 @@ const connectTimeoutMsDefault = 10_000;
 /** Limits the number of idle streams that are kept for later calls. */
 const idleStreamsMax = 32;
 /**
- * A replaced connection is closed after this time. Calls that are still waiting for a reply then fail with
- * `CONNECTION_REPLACED` and are retried by their callers. That is safe because only reads wait this long.
+ * After `replace`, the old connection is closed after this time at the latest. Calls that are still waiting for a reply
+ * then fail with `CONNECTION_REPLACED` and are retried by their callers. That is safe because only reads wait this
+ * long.
  */
 const replaceGraceMs = 10_000;
+/** How often `replace` checks whether the old connection is idle. */
 const pollMs = 50;
 
-/** Calls one server over a yamux session, which is opened on demand. Each call in progress has its own stream. */
+/**
+ * Calls one server over a yamux session, which multiplexes streams over one connection and is opened on demand. Each
+ * call in progress has its own stream.
+ */
 export class RpcClient {
 	readonly #network: Network;
 	readonly #clock: Clock;
@@ -34,7 +39,7 @@ export class RpcClient {
 		readonly network: Network;
 		readonly clock: Clock;
 		readonly to: Address;
-		/** Lets several clients share one set of deadlines. */
+		/** The tracker for call timeouts. Passing it lets several clients share one. */
 		readonly deadlines?: Deadlines;
 		readonly connectTimeoutMs?: number;
 	}) {
@@ -45,7 +50,7 @@ export class RpcClient {
 		this.#to = options.to;
 	}
 
-	/** Fails with the errors of `RpcStream.call` and `Network.connect`. */
+	/** Calls a method, connecting first if necessary. Fails with the errors of `RpcStream.call` and `Network.connect`. */
 	async call<Argument, Reply>(
 		method: CalledMethod<Argument, Reply>,
 		argument: Argument,
@@ -80,7 +85,8 @@ export class RpcClient {
 	 * period to finish on the old one.
 	 */
 	async replace(): Promise<void> {
-		// A connection that is still being opened may also use the old settings.
+		// Wait for a connection that is still being opened, because it may use the old settings and must then be replaced
+		// too.
 		await this.#opening?.catch(() => undefined);
 		const old = this.#session;
 		if (old === undefined) return;

@@ -16,7 +16,7 @@ export interface CallOptions {
 	readonly timeoutMs: number;
 	/** Aborting this signal cancels the call and notifies the server. */
 	readonly signal?: EndSignal | undefined;
-	/** Marks a blocking query that `RpcClient.endWaits` may interrupt. */
+	/** Marks a blocking query, which `RpcClient.abortBlockingQueries` may interrupt. */
 	readonly isWait?: boolean;
 }
 
@@ -44,7 +44,8 @@ interface Call {
 }
 
 /**
- * Makes calls on one stream, one after the other. Data is read as it arrives, so that a call needs only one promise.
+ * Makes RPC calls on one stream, one after the other. The reply is parsed in the stream's callback as it arrives, so
+ * that each call creates only one promise.
  */
 export class RpcStream implements Waiting {
 	readonly #stream: CallStream;
@@ -52,6 +53,7 @@ export class RpcStream implements Waiting {
 	readonly #reader: MessageReader;
 	#seq = 0;
 	#call: Call | undefined;
+	/** False once the stream can no longer carry calls. */
 	isUsable = true;
 
 	constructor(stream: CallStream, deadlines: Deadlines) {
@@ -104,7 +106,7 @@ export class RpcStream implements Waiting {
 		});
 	}
 
-	/** Abandons the call because it has timed out. */
+	/** Called by `Deadlines` when the call has timed out. */
 	onDue(): void {
 		this.#abandon("timeout");
 	}
@@ -118,9 +120,12 @@ export class RpcStream implements Waiting {
 	#onReadable(): void {
 		const call = this.#call;
 		try {
-			if (call !== undefined) this.#readReply(call);
-			// The stream has ended while no call was in progress, so it cannot be used again.
-			else if (this.isUsable && this.#stream.ending !== undefined) void this.close();
+			if (call !== undefined) {
+				this.#readReply(call);
+			} else if (this.isUsable && this.#stream.ending !== undefined) {
+				// The stream has ended while no call was in progress, so it cannot be used again.
+				void this.close();
+			}
 		} catch (error) {
 			this.fail(error);
 		}
@@ -130,6 +135,7 @@ export class RpcStream implements Waiting {
 		if (call.body === undefined) {
 			const header = this.#reader.read(call.parseHeader);
 			if (header === undefined) return;
+
 			const { Seq, Error: error } = header.value;
 			if (Seq !== call.seq)
 				throw new DiscoError("RPC_INVALID", `received reply ${Seq}, but expected the reply to request ${call.seq}`);
@@ -141,6 +147,7 @@ export class RpcStream implements Waiting {
 		if (read === undefined) return;
 
 		this.#finish(call);
+		// A server closes the stream after a call to an unknown method.
 		if (error.startsWith("rpc: can't find")) this.isUsable = false;
 		if (error === "") call.resolve(read.value as never);
 		else call.reject(decodeRpcError(error, read.value as Infer<typeof errorBody>));
@@ -154,6 +161,7 @@ export class RpcStream implements Waiting {
 		call?.reject(error);
 	}
 
+	/** Fails the call in progress, because it has timed out or the caller has aborted it. */
 	#abandon(cause: "timeout" | "caller"): void {
 		const call = this.#call;
 		if (call === undefined) return;
@@ -197,7 +205,10 @@ const retryableCodes: ReadonlySet<string> = new Set([
 	"SERVER_CLOSING",
 ]);
 
-/** Returns the error that a server sent. Disco's servers add their own code and message to Consul's text. */
+/**
+ * Builds the error for an error reply. `text` is Consul's error text from the header. Disco's servers also send their
+ * own code and message in `body`, which take precedence.
+ */
 export function decodeRpcError(text: string, body: { readonly Code: string; readonly Message: string }): DiscoError {
 	const originalText = text.replaceAll(hopPrefix, "");
 	const code = body.Code || (codesByText.find(([known]) => originalText.includes(known))?.[1] ?? "RPC_FAILED");

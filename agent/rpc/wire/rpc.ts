@@ -11,7 +11,8 @@ export const responseHeader = struct({ ServiceMethod: string, Seq: u64, Error: s
 
 /**
  * The value that follows the header of an error reply. Consul sends an empty struct, and ignores the contents when it
- * receives one. Disco sends its own error code and message here, because the header carries Consul's text.
+ * receives one. Disco uses it for its own error code and message, because the header must carry the text that Consul's
+ * agents expect.
  */
 export const errorBody = struct({ Code: omitEmpty(string), Message: omitEmpty(string) });
 
@@ -44,7 +45,10 @@ export type EncodedReply = ((writer: Writer) => void) | readonly Uint8Array[];
 /** A method with its implementation. Errors that the implementation throws are sent to the caller. */
 export interface ServedMethod<Argument = unknown> {
 	readonly name: string;
-	/** Set if the caller retries the call when the connection is lost. */
+	/**
+	 * Set for reads, which the caller retries if the connection is lost. A server that is stopping waits only for the
+	 * other calls.
+	 */
 	readonly isRead?: true;
 	readonly argument: Readable<Argument>;
 	answer(argument: Argument, call: ServedCall): Promise<EncodedReply>;

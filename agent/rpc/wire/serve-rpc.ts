@@ -34,11 +34,14 @@ export interface ServedStream extends MessageSource {
 export interface ServeOptions {
 	/** Tracks the writes in progress. */
 	readonly writes?: OpenWrites;
-	/** Decides when calls run. Without it, they run immediately. */
+	/** Queues calls while the server is busy. Without it, they run immediately. */
 	readonly queue?: FairQueue | undefined;
 }
 
-/** The size that the queue assumes for every call. Only calls that carry KV values are large. */
+/**
+ * The queue limits the memory of waiting calls, and counts every call as this size. A fixed estimate suffices, because
+ * only calls that carry KV values are large.
+ */
 const assumedCallBytes = 16 * 1024;
 
 interface Header {
@@ -72,6 +75,10 @@ export function serveRpcStream(
 	});
 }
 
+/**
+ * Serves the calls on one stream: it reads a call, waits in the queue if the server is busy, runs the handler and
+ * writes the reply. A stream has only one call at a time, so this object also serves as that call's entry in the queue.
+ */
 class StreamServer implements QueuedRequest {
 	readonly #stream: ServedStream;
 	readonly #methods: ReadonlyMap<string, ServedMethod>;
@@ -85,10 +92,13 @@ class StreamServer implements QueuedRequest {
 	readonly #queue: FairQueue | undefined;
 	/** The call that is waiting in the queue. */
 	#waiting: { readonly header: Header; readonly handler: Handler } | undefined;
+
+	// The queue uses these four properties; see `QueuedRequest`.
 	readonly client: string;
 	readonly sizeBytes = assumedCallBytes;
 	isVital = false;
 	ranMs = Number.NEGATIVE_INFINITY;
+
 	/** True while a call is being handled, and after the stream has ended. Nothing is read during that time. */
 	#isBusy = false;
 
@@ -132,11 +142,12 @@ class StreamServer implements QueuedRequest {
 		}
 	}
 
+	/** Decodes a large argument in time slices, and then admits the call. */
 	async #admitLong(incoming: IncomingCall, steps: Steps<unknown>): Promise<void> {
 		try {
 			this.#admit(incoming, { argument: await inSlices(steps, nodeClock) });
 		} catch {
-			// A malformed argument closes the stream, as in `proceed`.
+			// A malformed argument closes the stream, as in `readNextCall`.
 			this.#end();
 		}
 	}
@@ -147,6 +158,7 @@ class StreamServer implements QueuedRequest {
 			method && ((call) => ("refusal" in read ? Promise.reject(read.refusal) : method.answer(read.argument, call)));
 		this.#waiting = { header, handler };
 
+		// `#respond` ends the write when its reply has been sent.
 		if (this.#isWrite(header)) this.#writes.begin();
 		if (this.#queue === undefined || this.#queue.isFree()) this.run();
 		else {
@@ -191,6 +203,7 @@ class StreamServer implements QueuedRequest {
 			if (this.#isWrite(header)) this.#writes.end();
 		}
 
+		// An unknown method closes the stream, as in Consul.
 		if (handler === undefined) return this.#end();
 		this.#isBusy = false;
 		this.proceed();
@@ -200,6 +213,7 @@ class StreamServer implements QueuedRequest {
 		return this.#methods.get(ServiceMethod)?.isRead !== true;
 	}
 
+	/** Runs the handler with the caller's address recorded as the request's source. */
 	#invoke(handler: NonNullable<Handler>): ReturnType<NonNullable<Handler>> {
 		return withSource(
 			() => this.#stream.remote?.host ?? "",
@@ -238,6 +252,7 @@ async function encodeOutcome(header: Header, running: Promise<EncodedReply>): Pr
 
 function encodeError(header: Header, text: string, error?: unknown): Uint8Array {
 	const isKnown = error instanceof DiscoError;
+	// Send the message only if it differs from the text in the header.
 	const Message = isKnown && error.message !== text ? error.message : "";
 	return encodeMessage((writer) => {
 		responseHeader.write(writer, { ...header, Error: text === "" ? "unknown error" : text });

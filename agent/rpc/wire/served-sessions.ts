@@ -48,9 +48,9 @@ export class ServedSessions {
 	}
 
 	/**
-	 * Makes callers switch to other servers, and finishes the writes that have already arrived, because a caller that
-	 * gets no reply cannot know whether its write was executed. Reads may stay open, because their callers retry them
-	 * elsewhere.
+	 * Prepares for shutdown: tells callers to switch to other servers, and waits for the writes that have already
+	 * arrived, because a caller that gets no reply cannot know whether its write was executed. It does not wait for
+	 * reads, because their callers retry them on another server.
 	 */
 	async finish(): Promise<void> {
 		let stopWaiting: () => void = () => {};

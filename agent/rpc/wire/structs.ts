@@ -27,11 +27,14 @@ import {
 import { checkServiceNode } from "./catalog-structs.ts";
 import { queryMeta, queryOptions, querySource } from "./common.ts";
 
+// The MessagePack codecs for the RPC messages that have no file of their own, grouped by Consul's RPC service. Names
+// follow Consul's structs, in which "indexed" marks a reply that carries query metadata such as the index.
+
 const stringMap = recordOf(string);
 
 /** KVS */
 
-/** Only disco sends and reads an author and a note. */
+/** The author and note of a write. These fields exist only in disco. */
 const origin = { Author: omitEmpty(string), Note: omitEmpty(string) };
 export const kvsRequest = struct({ Datacenter: string, Op: string, DirEnt: keyMsgpack, Token: string, ...origin });
 export const keyRequest = struct({ Datacenter: string, Key: string, ...queryOptions });
@@ -43,7 +46,7 @@ export const indexedKeyList = struct({ Keys: list(string), ...queryMeta });
 /** Session */
 
 export const sessionRequest = struct({ Datacenter: string, Op: string, Session: sessionMsgpack, Token: string });
-/** Servers before Consul 1.7 read the ID from `Session`. */
+/** The session's ID is sent in both fields, because servers before Consul 1.7 read it from `Session`. */
 export const sessionSpecificRequest = struct({
 	Datacenter: string,
 	SessionID: string,
@@ -52,7 +55,7 @@ export const sessionSpecificRequest = struct({
 });
 export const indexedSessions = struct({ Sessions: list(sessionMsgpack), ...queryMeta });
 
-/** Exists only in disco. Times are in milliseconds. */
+/** The sessions with the keys that they have locked. This message exists only in disco. Times are in milliseconds. */
 export const indexedLocks = struct({
 	Sessions: list(
 		struct({
@@ -308,7 +311,10 @@ export type WireKvPageEntry = Infer<typeof kvPageEntry>;
 /** `Next` is empty on the last page. */
 export const kvPage = struct({ Entries: list(kvPageEntry), Next: string, Total: i64, ...queryMeta });
 
-/** Fields that do not apply to the kind of change are zero. */
+/**
+ * A change to several keys: `copy`, `import`, `delete` or `undo`. Fields that do not apply to its `Kind` have their
+ * zero value.
+ */
 export const kvChangeRequest = struct({
 	Datacenter: string,
 	Kind: string,

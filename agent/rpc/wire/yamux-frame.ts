@@ -1,10 +1,21 @@
 import { DiscoError } from "../../../lib/errors.ts";
 
-/** Size of a frame's header in HashiCorp's yamux: version, type, flags, stream, length. */
+/**
+ * The size of a frame header in yamux, HashiCorp's stream multiplexing protocol. Its big-endian fields are the version
+ * (1 byte), type (1), flags (2), stream ID (4) and length (4).
+ */
 export const frameHeaderBytes = 12;
 
+/**
+ * A frame's type is sent as its index in this list. `window` is a window update, and `go-away` announces the end of the
+ * session.
+ */
 export const frameTypes = ["data", "window", "ping", "go-away"] as const;
 export type FrameType = (typeof frameTypes)[number];
+/**
+ * `syn` opens a stream or starts a ping, `ack` acknowledges either, `fin` ends one direction of a stream, and `rst`
+ * resets a stream.
+ */
 export const flags = { syn: 1, ack: 2, fin: 4, rst: 8 } as const;
 
 export interface FrameHeader {
@@ -19,8 +30,8 @@ export interface FrameHeader {
 }
 
 /**
- * Encodes a frame header. It avoids a DataView, for which V8 would move the small array off its heap; that takes longer
- * than encoding the frame.
+ * Encodes a frame header. It writes the bytes directly, because creating a DataView makes V8 move the small array off
+ * its heap, which takes longer than encoding the header.
  */
 export function encodeFrame({ type, flags: flagBits, stream, length }: FrameHeader): Uint8Array {
 	const bytes = new Uint8Array(frameHeaderBytes);

@@ -2,17 +2,20 @@ import type { Address, Connection } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 
 /**
- * Limits how many bytes a stream may send before the reader grants more, and therefore how many the reader has to
- * buffer.
+ * The flow control window: how many bytes a stream may send before the receiver grants more, and therefore how many the
+ * receiver has to buffer.
  */
 export const windowBytes = 256 * 1024;
 
 /** The functions of a session that its streams use. */
 export interface StreamSession {
+	/** Sends a data frame. */
 	data(stream: number, bytes: Uint8Array): void;
+	/** Sends a window update, which allows the peer to send this many additional bytes. */
 	grant(stream: number, bytes: number): void;
+	/** Sends FIN, which means that this side has stopped sending. */
 	finish(stream: number): void;
-	/** Called when both directions have ended. */
+	/** Removes the stream from the session. Called when both directions have ended. */
 	forget(stream: number): void;
 }
 
@@ -27,7 +30,7 @@ export class YamuxStream implements Connection {
 	#blockedWriters: (() => void)[] = [];
 	/** The number of bytes that the peer may still send. */
 	#receiveWindow = windowBytes;
-	// The number of bytes read since the peer's window was last increased.
+	// The number of bytes that were read since the last window update was sent.
 	#readBytes = 0;
 	#sentFin = false;
 	/** True once this side has closed the stream. Data that still arrives is dropped. */

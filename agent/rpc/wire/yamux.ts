@@ -9,8 +9,8 @@ const pingTimeoutMs = 10_000;
 /** A client sends a ping if it has received nothing for this long after sending data. */
 const silenceMs = 1_000;
 /**
- * After that ping, the client waits for this many intervals of `silenceMs` before it gives up. That equals Raft's
- * default timeout for an unresponsive server.
+ * After that ping, the client waits for this many intervals of `silenceMs` before it closes the session. The total
+ * equals Raft's default timeout for an unresponsive server.
  */
 const probeIntervals = 5;
 /** Limits the open streams of a session. Any additional stream that the peer opens is reset. */
@@ -18,11 +18,12 @@ const streamsMax = 16_384;
 const sessionClosedError = () => new DiscoError("CONNECTION_LOST", "the session was closed", { retryable: true });
 
 /**
- * Multiplexes many streams over one connection (HashiCorp's yamux, version 0). Each stream has a window of 256 KiB in
- * each direction.
+ * Multiplexes many streams over one connection (HashiCorp's yamux, version 0). Each stream has a flow control window of
+ * 256 KiB in each direction.
  *
- * A ping is sent every 30 s, and the session is closed if no reply arrives within 10 s. A client detects packet loss
- * sooner: if nothing arrives within a second after it sent data, it sends a ping immediately and waits 5 s for a reply.
+ * A ping is sent every 30 s, and the session is closed if no reply arrives within 10 s. A client detects a dead
+ * connection sooner: if nothing arrives within a second after it sent data, it sends a ping immediately and waits 5 s
+ * for a reply.
  */
 export class YamuxSession {
 	readonly #connection: Connection;
@@ -41,11 +42,15 @@ export class YamuxSession {
 	#pendingPing: { readonly value: number; readonly timer: Timer } | undefined;
 	#pingTimer: Timer | undefined;
 	#nextPingValue = 0;
+	/** The ping that `retire` has sent, and the function to call when its reply arrives. */
 	#retirement: { readonly value: number; readonly resolve: () => void } | undefined;
+	/** True on the client side, which expects the peer to reply to the data that it sends. */
 	readonly #expectsReplies: boolean;
 	/** Starts when data is sent, and keeps running until something has been received since the last send. */
 	#silenceTimer: Timer | undefined;
+	/** Whether anything has arrived since `#watchSilence` last ran. */
 	#hasReceived = false;
+	/** Whether data has been sent since something last arrived. */
 	#sentSinceReceive = false;
 	#receivedGoAway = false;
 	#endReason: DiscoError | undefined;
@@ -62,6 +67,7 @@ export class YamuxSession {
 		this.#clock = options.clock;
 		this.#onStream = options.onStream ?? ((stream) => void stream.close());
 		this.#onEnd = options.onEnd ?? (() => undefined);
+		// Clients open streams with odd IDs, and servers with even IDs.
 		this.#nextId = options.side === "client" ? 1 : 2;
 		this.#expectsReplies = options.side === "client";
 
@@ -77,7 +83,7 @@ export class YamuxSession {
 		return this.#streams.size;
 	}
 
-	/** Fails with `CONNECTION_LOST` if the session has ended or the peer accepts no more streams. */
+	/** Opens a new stream. Fails with `CONNECTION_LOST` if the session has ended or the peer accepts no more streams. */
 	open(): YamuxStream {
 		if (!this.isOpen) throw this.#endReason ?? sessionClosedError();
 		const id = this.#nextId;
@@ -97,6 +103,7 @@ export class YamuxSession {
 			const value = this.#nextPingValue++;
 			this.#retirement = { value, resolve };
 			this.#send({ type: "go-away", flags: 0, stream: 0, length: 0 });
+			// Frames arrive in order, so the reply to this ping proves that the peer has read the go-away.
 			this.#send({ type: "ping", flags: flags.syn, stream: 0, length: value });
 		});
 	}
@@ -157,8 +164,8 @@ export class YamuxSession {
 	}
 
 	async #readLoop(): Promise<void> {
-		// Collect the body of a frame and pass it on in one piece, because each attempt to parse an incomplete message
-		// costs an exception.
+		// Collect the body of a frame and pass it on in one piece, because every attempt to parse an incomplete message
+		// throws an exception, which is slow.
 		const body: Uint8Array[] = [];
 		const frames = new FrameReader({
 			onHeader: (header) => this.#handleHeader(header),
@@ -243,6 +250,10 @@ export class YamuxSession {
 		if (this.#silenceTimer === undefined) this.#watchSilence();
 	}
 
+	/**
+	 * Waits for one interval, and probes the peer if nothing has arrived by then. Keeps watching as long as a reply is
+	 * outstanding.
+	 */
 	#watchSilence(): void {
 		this.#hasReceived = false;
 		this.#silenceTimer = this.#clock.after(silenceMs, () => {
@@ -253,9 +264,9 @@ export class YamuxSession {
 	}
 
 	/**
-	 * Sends a ping and waits. Any data that arrives proves that the peer is alive. The wait is split into intervals, so
-	 * that if this process itself was blocked, the data that arrived in the meantime is read before the next interval
-	 * ends.
+	 * Sends a ping, and ends the session unless any data arrives in time. The wait is split into intervals, because a
+	 * single timer could expire while this process is blocked. With intervals, the data that arrived in the meantime is
+	 * read before the next one ends.
 	 */
 	#probe(intervalsLeft = probeIntervals): void {
 		if (intervalsLeft === probeIntervals)
@@ -263,10 +274,12 @@ export class YamuxSession {
 		this.#silenceTimer = this.#clock.after(silenceMs, () => {
 			this.#silenceTimer = undefined;
 			if (this.#hasReceived) {
-				// The countdown must stop here, because `#watchSilence` forgets that the peer has replied.
+				// The peer is alive, so stop the countdown. It must not continue after `#watchSilence`, which resets
+				// `#hasReceived`.
 				if (this.#sentSinceReceive) this.#watchSilence();
 				return;
 			}
+
 			if (intervalsLeft > 1) this.#probe(intervalsLeft - 1);
 			else this.#end(new DiscoError("CONNECTION_LOST", "the peer has stopped responding", { retryable: true }));
 		});

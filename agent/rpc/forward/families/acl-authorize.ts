@@ -35,7 +35,8 @@ export async function checkPermissions(
 		countMax: policies.length + 1,
 	});
 
-	// The token's policies already include those generated from its identities and templates.
+	// The identity and template lists can stay empty, because the expanded token's policies already include the ones
+	// generated from them.
 	const granted = { policies, serviceIdentities: [], nodeIdentities: [], templatedPolicies: [] };
 	const permissions = await inSlices(cache.permissionsInSteps(granted), nodeClock);
 

@@ -54,7 +54,7 @@ export function aclClient(caller: Caller): AclEndpoints {
 			await sendWrite(caller, methods.reportAclUses, { Uses: encodeTokenUses(uses) }, options);
 		},
 		uses: (options) =>
-			sendRead(caller, methods.aclUses, { fields: {}, options, take: ({ Uses }) => decodeTokenUses(Uses) }),
+			sendRead(caller, methods.aclUses, { fields: {}, options, extract: ({ Uses }) => decodeTokenUses(Uses) }),
 		...policyClient(caller),
 		...roleClient(caller),
 		...tokenClient(caller),
@@ -68,16 +68,18 @@ function policyClient(caller: Caller): Pick<AclEndpoints, "policy" | "policies" 
 			sendRead(caller, methods.policyRead, {
 				fields: "id" in reference ? { PolicyID: reference.id } : { PolicyName: reference.name },
 				options,
-				take: ({ Policy }) => (Policy === null ? undefined : withoutHash(Policy)),
+				extract: ({ Policy }) => (Policy === null ? undefined : withoutHash(Policy)),
 			}),
 		policies: (options) =>
 			sendRead(caller, methods.policyList, {
 				fields: {},
 				options,
-				take: ({ Policies }) => (Policies ?? []).map(withoutHash),
+				extract: ({ Policies }) => (Policies ?? []).map(withoutHash),
 			}),
 		async setPolicy(policy, options) {
 			const record = newRecord(policy);
+			// Consul's message for a policy includes a hash. It is computed in time slices first, because the rules can be
+			// long.
 			await inSlices(hashPolicies([record]), nodeClock);
 			return withoutHash(await sendWrite(caller, methods.policySet, { Policy: policyMessage(record) }, options));
 		},
@@ -93,13 +95,13 @@ function roleClient(caller: Caller): Pick<AclEndpoints, "role" | "roles" | "setR
 			sendRead(caller, methods.roleRead, {
 				fields: "id" in reference ? { RoleID: reference.id } : { RoleName: reference.name },
 				options,
-				take: ({ Role }) => (Role === null ? undefined : decodeRole(Role)),
+				extract: ({ Role }) => (Role === null ? undefined : decodeRole(Role)),
 			}),
 		roles: ({ policy = "" }, options) =>
 			sendRead(caller, methods.roleList, {
 				fields: { Policy: policy },
 				options,
-				take: ({ Roles }) => (Roles ?? []).map(decodeRole),
+				extract: ({ Roles }) => (Roles ?? []).map(decodeRole),
 			}),
 		async setRole(role, options) {
 			const Role = { ...roleMsgpack.zero, ...role, policies: wireReferences(role.policies) };
@@ -122,32 +124,34 @@ function tokenClient(caller: Caller): Pick<AclEndpoints, TokenMethods> {
 			sendRead(caller, methods.tokenRead, {
 				fields: byAccessor(accessorId),
 				options,
-				take: ({ Token }) => (Token === null ? undefined : decodeToken(Token)),
+				extract: ({ Token }) => (Token === null ? undefined : decodeToken(Token)),
 			}),
 		ownToken: (options) =>
 			sendRead(caller, methods.tokenRead, {
 				fields: bySecret(options.token),
 				options,
-				take: ({ Token }) => (Token === null ? undefined : decodeToken(Token)),
+				extract: ({ Token }) => (Token === null ? undefined : decodeToken(Token)),
 			}),
-		expandedToken: (accessorId, options) =>
-			sendRead(caller, methods.tokenRead, {
-				fields: {
-					...(accessorId === undefined ? bySecret(options.token || anonymousToken.secretId) : byAccessor(accessorId)),
-					Expanded: true,
-				},
+		expandedToken(accessorId, options) {
+			// Without an accessor ID, read the request's own token.
+			const selector =
+				accessorId === undefined ? bySecret(options.token || anonymousToken.secretId) : byAccessor(accessorId);
+
+			return sendRead(caller, methods.tokenRead, {
+				fields: { ...selector, Expanded: true },
 				options,
-				take: (reply): AclExpandedToken | undefined =>
-					reply.Token === null
-						? undefined
-						: {
-								token: decodeToken(reply.Token),
-								policies: (reply.ExpandedPolicies ?? []).map(withoutHash),
-								roles: (reply.ExpandedRoles ?? []).map(decodeRole),
-								defaultPolicy: reply.AgentACLDefaultPolicy,
-								downPolicy: reply.AgentACLDownPolicy,
-							},
-			}),
+				extract: (reply): AclExpandedToken | undefined => {
+					if (reply.Token === null) return undefined;
+					return {
+						token: decodeToken(reply.Token),
+						policies: (reply.ExpandedPolicies ?? []).map(withoutHash),
+						roles: (reply.ExpandedRoles ?? []).map(decodeRole),
+						defaultPolicy: reply.AgentACLDefaultPolicy,
+						downPolicy: reply.AgentACLDownPolicy,
+					};
+				},
+			});
+		},
 		tokens: (filter, options) =>
 			sendRead(caller, methods.tokenList, {
 				fields: {
@@ -159,7 +163,7 @@ function tokenClient(caller: Caller): Pick<AclEndpoints, TokenMethods> {
 					IncludeGlobal: filter.includeGlobal ?? true,
 				},
 				options,
-				takeInSteps: ({ Tokens }) => flatMapInSteps(Tokens ?? [], (token) => [decodeToken(token)]),
+				extractInSteps: ({ Tokens }) => flatMapInSteps(Tokens ?? [], (token) => [decodeToken(token)]),
 			}),
 		async setToken(token, isNew, options) {
 			const fields = { ACLToken: toTokenMessage(token), Create: isNew };
@@ -203,13 +207,13 @@ function loginClient(caller: Caller): Pick<AclEndpoints, LoginMethods> {
 			sendRead(caller, methods.authMethodRead, {
 				fields: { AuthMethodName: name },
 				options,
-				take: ({ AuthMethod }) => AuthMethod ?? undefined,
+				extract: ({ AuthMethod }) => AuthMethod ?? undefined,
 			}),
 		authMethods: (options) =>
 			sendRead(caller, methods.authMethodList, {
 				fields: {},
 				options,
-				take: ({ AuthMethods }) => AuthMethods ?? [],
+				extract: ({ AuthMethods }) => AuthMethods ?? [],
 			}),
 		setAuthMethod: (method, options) =>
 			sendWrite(caller, methods.authMethodSet, { AuthMethod: newRecord(method) }, options),
@@ -220,13 +224,13 @@ function loginClient(caller: Caller): Pick<AclEndpoints, LoginMethods> {
 			sendRead(caller, methods.bindingRuleRead, {
 				fields: { BindingRuleID: id },
 				options,
-				take: ({ BindingRule }) => BindingRule ?? undefined,
+				extract: ({ BindingRule }) => BindingRule ?? undefined,
 			}),
 		bindingRules: ({ authMethod = "" }, options) =>
 			sendRead(caller, methods.bindingRuleList, {
 				fields: { AuthMethod: authMethod },
 				options,
-				take: ({ BindingRules }) => BindingRules ?? [],
+				extract: ({ BindingRules }) => BindingRules ?? [],
 			}),
 		setBindingRule: (rule, options) =>
 			sendWrite(caller, methods.bindingRuleSet, { BindingRule: newRecord(rule) }, options),

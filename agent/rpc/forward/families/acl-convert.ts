@@ -13,8 +13,8 @@ import { type LinksMessage, type RoleMessage, type TokenMessage, withoutHash } f
 import type { WireTokenUses } from "../../wire/acl-structs.ts";
 
 /**
- * Encodes a role for an agent that resolves it. Its templates are also linked as policies, because Consul 1.14 does not
- * support templates.
+ * Encodes a role for an agent that needs it to compute a token's permissions. Consul 1.14 does not support templated
+ * policies, so the policy generated from each template is added as an ordinary policy link.
  */
 export function roleForAgents(role: AclRole): RoleMessage {
 	return roleMessage(role, templateLinks(role));
@@ -25,10 +25,12 @@ export function tokenForAgents(token: AclToken): TokenMessage {
 	return tokenMessage(token, templateLinks(token));
 }
 
+/** Decodes a role, and removes the links to generated policies that `roleForAgents` adds. */
 export function decodeRole(message: RoleMessage): AclRole {
 	return { ...withoutHash(message), policies: withoutGeneratedLinks(message.policies) };
 }
 
+/** Decodes a token, and removes the links to generated policies that `tokenForAgents` adds. */
 export function decodeToken(message: TokenMessage): AclToken {
 	const { hash: _, expiresAfterMs: __, createdMs = 0, expiresMs, createIndex, modifyIndex, ...token } = message;
 	const content = {
@@ -40,7 +42,7 @@ export function decodeToken(message: TokenMessage): AclToken {
 	return { ...content, ...(expiresMs === undefined ? {} : { expiresMs }), createIndex, modifyIndex };
 }
 
-/** Converts a role from a Consul snapshot to the form that the state stores. */
+/** Converts a role from a Consul snapshot to the record for the state store, which links policies by ID only. */
 export function storedRole(role: RoleMessage): AclRoleRecord {
 	return { ...decodeRole(role), policies: linkIds(role.policies) };
 }
@@ -55,11 +57,15 @@ export function wireReferences(references: readonly AclReference[]): LinksMessag
 	return references.map((each) => ("id" in each ? { id: each.id, name: "" } : { id: "", name: each.name }));
 }
 
+/** Returns links to the policies that are generated from templated policies. */
 function templateLinks({ templatedPolicies }: Pick<AclGrants, "templatedPolicies">): readonly AclLink[] {
 	return generatedPolicies({ serviceIdentities: [], nodeIdentities: [], templatedPolicies });
 }
 
-/** Drops the links to generated policies, whose IDs are longer than a UUID. */
+/**
+ * Drops the links to generated policies. They are recognized by their IDs, which are longer than a UUID's 36
+ * characters.
+ */
 function withoutGeneratedLinks(links: LinksMessage): readonly AclLink[] {
 	return (links ?? []).filter(({ id }) => id.length <= 36);
 }

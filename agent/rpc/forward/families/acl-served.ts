@@ -20,11 +20,12 @@ import { servedRead, toQueryMeta, toReadOptions, toWriteOptions } from "../calle
 import { checkPermissions } from "./acl-authorize.ts";
 import { decodeTokenUses, encodeTokenUses, roleForAgents, tokenForAgents } from "./acl-convert.ts";
 
+/** The placeholder that replaces a token's secret when the caller is not allowed to see it. */
 const redactedSecret = "<hidden>";
 
 /**
- * Returns the ACL methods. Agents use them to look up a token's permissions, and clients use them to change tokens,
- * policies and roles.
+ * Returns the RPC methods through which a server handles ACL calls. Agents use them to look up a token's permissions,
+ * and to forward their API clients' changes to tokens, policies and roles.
  */
 export function aclServed(endpoints: Endpoints, { datacenter }: { readonly datacenter: string }): ServedMethod[] {
 	if (endpoints.acl === undefined) return [];
@@ -90,14 +91,17 @@ function tokensServed(acl: AclEndpoints, datacenter: string): ServedMethod[] {
 			const isSecret = TokenIDType !== "accessor";
 
 			const options = toReadOptions(argument, call);
+			// A token that is requested by its secret is read with that same secret, as the request's own token.
 			const tokenOptions = isSecret ? { ...options, token: TokenID } : options;
 			const reply: Result<AclToken | AclExpandedToken | undefined> = Expanded
 				? await acl.expandedToken(isSecret ? undefined : TokenID, tokenOptions)
 				: await (isSecret ? acl.ownToken(tokenOptions) : acl.token(TokenID, tokenOptions));
 
+			// Only an expanded token has a `token` property.
 			const { value } = reply;
 			const expanded = value !== undefined && "token" in value ? value : undefined;
 			const token = value !== undefined && "token" in value ? value.token : value;
+			// Agents read tokens by secret to compute permissions, so they need the form that also links generated policies.
 			const toMessage = isSecret ? tokenForAgents : tokenMessage;
 
 			return {
@@ -192,8 +196,9 @@ function resolveMethodsServed(acl: AclEndpoints): ServedMethod[] {
 }
 
 /**
- * Picks the requested policies or roles from those of a token. Fails if one of them is no longer linked to the token,
- * which makes the agent read the token again.
+ * Returns the requested policies or roles out of those that are linked to a token. Fails with `PERMISSION_DENIED` if
+ * one of them is no longer linked. The calling agent then knows that its copy of the token is outdated, and reads it
+ * again.
  */
 function requireLinked<Item extends { readonly id: string }>(
 	reply: Result<readonly Item[]>,

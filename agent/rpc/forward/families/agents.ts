@@ -16,6 +16,7 @@ export function agentsClient(caller: Caller): AgentsEndpoints {
 			try {
 				await sendWrite(caller, methods.agentAct, { Node: node, ...wireAction(action) }, options);
 			} catch (error) {
+				// "rpc: can't find" begins the error for an RPC method that the server does not have.
 				if (errorCode(error) !== "RPC_FAILED" || !errorMessage(error).startsWith("rpc: can't find")) throw error;
 				const text = `the servers run Consul or an older disco and cannot reach other agents; run this on node "${node}": ${formatActionCommand("disco", action)}`;
 				throw new DiscoError("AGENT_FOREIGN", text, { cause: error });
@@ -35,6 +36,7 @@ export function agentsClient(caller: Caller): AgentsEndpoints {
 	};
 }
 
+/** Returns the RPC methods that receive the calls of `agentsClient` on a server. */
 export function agentsServed({ agents }: Endpoints): ServedMethod[] {
 	if (agents === undefined) return [];
 	return [

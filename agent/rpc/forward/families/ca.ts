@@ -17,13 +17,14 @@ export interface AutoEncryptSettings {
 	readonly verifyServerHostname: boolean;
 }
 
+/** Returns CA endpoints that send each call to a server. */
 export function caClient(caller: Caller): CaEndpoints {
 	return {
 		roots: (options) =>
 			sendRead(caller, methods.roots, {
 				fields: {},
 				options,
-				take: ({ TrustDomain: trustDomain, Roots, ActiveRootID }) => {
+				extract: ({ TrustDomain: trustDomain, Roots, ActiveRootID }) => {
 					if (Roots === null || Roots.length === 0) return undefined;
 
 					// The active root comes first.
@@ -52,6 +53,7 @@ export function caClient(caller: Caller): CaEndpoints {
 	};
 }
 
+/** Returns the RPC methods that list the root certificates and sign certificates on a server. */
 export function caServed(
 	{ authority: ca }: Endpoints,
 	{
@@ -103,6 +105,9 @@ function autoEncryptServed(
 	});
 }
 
+/**
+ * Converts the root certificates to Consul's message. The first root is the active one. Private keys are never sent.
+ */
 function wireRoots(caRoots: CaRoots | undefined) {
 	if (caRoots === undefined) return { ActiveRootID: "", TrustDomain: "", Roots: null };
 

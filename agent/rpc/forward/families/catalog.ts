@@ -18,6 +18,9 @@ import { nearestFirst } from "./near.ts";
 import { deregistrationFromWire, registrationFromWire, wireDeregistration, wireRegistration } from "./registration.ts";
 import { metaFilter, requestedTags, serviceFields } from "./service-request.ts";
 
+/**
+ * Returns catalog endpoints that send each call to a server. An empty `cacheKey` enables the reply cache for a read.
+ */
 export function catalogClient(caller: Caller): CatalogEndpoints {
 	return {
 		register: async (registration, options) => {
@@ -33,7 +36,7 @@ export function catalogClient(caller: Caller): CatalogEndpoints {
 				cacheKey: "",
 				fields: metaFilter(options),
 				options,
-				take: ({ Nodes }) => Nodes ?? [],
+				extract: ({ Nodes }) => Nodes ?? [],
 			}),
 		services: (options) =>
 			sendRead(caller, methods.services, {
@@ -41,7 +44,7 @@ export function catalogClient(caller: Caller): CatalogEndpoints {
 				fields: metaFilter(options),
 				options,
 				// Consul's servers send the services in random order.
-				take: ({ Services }) =>
+				extract: ({ Services }) =>
 					(Services ?? [])
 						.map(([name, tags]): TaggedService => [name, tags ?? []])
 						.sort(([a], [b]) => compareUtf8(a, b)),
@@ -51,14 +54,14 @@ export function catalogClient(caller: Caller): CatalogEndpoints {
 				cacheKey: "",
 				fields: serviceFields(name, options),
 				options,
-				take: ({ ServiceNodes }) => ServiceNodes ?? [],
+				extract: ({ ServiceNodes }) => ServiceNodes ?? [],
 			}),
 		node: (name, options) =>
 			sendRead(caller, methods.nodeServiceList, {
 				cacheKey: "",
 				fields: { Node: name },
 				options,
-				take: ({ NodeServices: { Node: node, Services } }) =>
+				extract: ({ NodeServices: { Node: node, Services } }) =>
 					node === null
 						? undefined
 						: { node, services: (Services ?? []).map((service) => ({ ...service, node: node.node })) },
@@ -66,6 +69,7 @@ export function catalogClient(caller: Caller): CatalogEndpoints {
 	};
 }
 
+/** Returns the RPC methods that receive the calls of `catalogClient`, and those of Consul's agents, on a server. */
 export function catalogServed(
 	endpoints: Endpoints,
 	{ datacenter, filters }: { readonly datacenter: string; readonly filters?: ResultFilters },
@@ -115,6 +119,7 @@ export function catalogServed(
 			methods.serviceNodes,
 			async (argument, options) => {
 				const { ServiceName, ServiceAddress, NodeMetaFilters } = argument;
+				// A request selects instances either by their address or by their service's name.
 				const pending =
 					ServiceAddress === "" || health.byAddress === undefined
 						? catalog.service(ServiceName, {
@@ -123,11 +128,14 @@ export function catalogServed(
 								...requestedTags(argument),
 							})
 						: health.byAddress(ServiceAddress, options);
+
 				const reply = await filterResult(pending, argument, filters?.catalogService);
 				return nearestFirst(endpoints, argument, reply, (each) => each.node.node);
 			},
 			(instances) => ({ ServiceNodes: instances.map(listedInstance) }),
 		),
+		// Disco has no service mesh gateways, so the list is always empty. The read only supplies the query metadata and
+		// the blocking behavior.
 		servedRead(
 			methods.gatewayServices,
 			({ ServiceName }, options) => catalog.service(ServiceName, options),
@@ -167,6 +175,7 @@ async function filterServices(
 	return matching;
 }
 
+/** Converts a request's `NodeMetaFilters` to the read option `nodeMeta`. */
 export function nodeMetaOption(filters: Readonly<Record<string, string>> | null) {
 	return filters === null ? {} : { nodeMeta: filters };
 }

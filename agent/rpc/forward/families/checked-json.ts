@@ -20,15 +20,19 @@ export function objectWith(required: Fields, optional: Fields = {}): Decoder<unk
 }
 
 /**
- * Parses JSON after validating it with `check`. The result keeps nulls, unknown fields and the order of fields, because
- * clients receive it exactly as the server sent it. Fails with `JSON_INVALID` or `JSON_FIELD_INVALID`.
+ * Parses JSON after validating it with the decoder `validate`. The decoder's output is discarded, because API clients
+ * must receive the value exactly as the server sent it, including nulls, unknown fields and the order of fields. Fails
+ * with `JSON_INVALID` or `JSON_FIELD_INVALID`.
  */
 export function parseCheckedJson<Value>(json: string, check: Decoder<unknown>): Value {
 	check(parseFirstJson(json), "");
 	return JSON.parse(json) as Value;
 }
 
-/** Declares several fields that have the same decoder. */
+/**
+ * Declares several fields that have the same decoder. For example, `typedFields(text, "A", "B")` returns
+ * `{ A: text, B: text }`.
+ */
 export function typedFields(decode: Decoder<unknown>, ...names: readonly string[]): Fields {
 	return Object.fromEntries(names.map((name) => [name, decode]));
 }

@@ -23,6 +23,10 @@ import { type ServedMethod, served } from "../../wire/rpc.ts";
 import { type Caller, sendRead, sendWrite, servedRead, toWriteOptions } from "../caller.ts";
 import { objectWith, parseCheckedJson, typedFields } from "./checked-json.ts";
 
+// Consumers are the programs that use the agents, and tools are disco's own programs among them, such as balancers.
+// This file carries their reports, and the queries about them, between agents and servers. The payloads are JSON
+// strings, which the decoders below validate.
+
 /** Maximum number of traces in a reply. */
 const tracesMax = 1_000;
 
@@ -108,6 +112,7 @@ const question = objectWith(
 	{ Traffic: trafficQuery },
 );
 
+/** Returns consumer endpoints that send each call to a server. */
 export function consumersClient(caller: Caller): ConsumerEndpoints {
 	return {
 		async report(node, encoded, options) {
@@ -117,37 +122,38 @@ export function consumersClient(caller: Caller): ConsumerEndpoints {
 			sendRead(caller, methods.consumers, {
 				fields: { Kind, Name },
 				options,
-				take: ({ Consumers }) => parseCheckedJson<readonly Consumer[]>(Consumers, listOf(consumer)),
+				extract: ({ Consumers }) => parseCheckedJson<readonly Consumer[]>(Consumers, listOf(consumer)),
 			}).catch(explainUnknownMethod),
 		requests: (fields, options) =>
 			sendRead(caller, methods.requestLog, {
 				fields,
 				options,
-				take: ({ Log }) => parseCheckedJson<RequestLog>(Log, requestLog),
+				extract: ({ Log }) => parseCheckedJson<RequestLog>(Log, requestLog),
 			}).catch(explainUnknownMethod),
 		traffic: (query, options) =>
 			sendRead(caller, methods.traffic, {
 				fields: { Question: JSON.stringify(query) },
 				options,
-				take: ({ Traffic }) => parseCheckedJson<TrafficReport>(Traffic, trafficReport),
+				extract: ({ Traffic }) => parseCheckedJson<TrafficReport>(Traffic, trafficReport),
 			}).catch(explainUnknownMethod),
+		// A balancer's long poll: it delivers the result of the previous query (the turn), and waits for the next query.
 		balancerTurn: (node, turn, options) =>
 			sendRead(caller, methods.balancerTurn, {
 				fields: { Node: node, Turn: JSON.stringify(turn) },
 				options,
-				take: ({ Question }) => (Question === "" ? null : parseCheckedJson<BalancerQuestion>(Question, question)),
+				extract: ({ Question }) => (Question === "" ? null : parseCheckedJson<BalancerQuestion>(Question, question)),
 			}).catch(explainUnknownMethod),
 		tools: (options) =>
 			sendRead(caller, methods.tools, {
 				fields: {},
 				options,
-				take: ({ Tools }) => parseCheckedJson<readonly Tool[]>(Tools, listOf(tool)),
+				extract: ({ Tools }) => parseCheckedJson<readonly Tool[]>(Tools, listOf(tool)),
 			}).catch(explainUnknownMethod),
 		traces: ({ service = "", sinceMs = 0, limit }, options) =>
 			sendRead(caller, methods.traces, {
 				fields: { Service: service, SinceMs: sinceMs, Limit: limit },
 				options,
-				take: ({ Traces }) => parseCheckedJson<readonly Trace[]>(Traces, listOf(trace)),
+				extract: ({ Traces }) => parseCheckedJson<readonly Trace[]>(Traces, listOf(trace)),
 			}).catch(explainUnknownMethod),
 	};
 }
@@ -159,6 +165,7 @@ function explainUnknownMethod(error: unknown): never {
 	throw new DiscoError("CONSUMERS_UNKNOWN", text, { cause: error });
 }
 
+/** Returns the RPC methods that receive the calls of `consumersClient` on a server. */
 export function consumersServed({ consumers }: Endpoints): ServedMethod[] {
 	if (consumers === undefined) return [];
 	return [

@@ -1,21 +1,27 @@
 import type { InstanceRecord } from "../../../state/index.ts";
 import type { WireCheckServiceNode } from "../../wire/catalog-structs.ts";
 
-/** Converts instances between records and wire messages, which arrange the parts of an instance differently. */
+/**
+ * Converts service instances between records and RPC messages. In a record, the service contains its node's name; in a
+ * message, it does not.
+ */
 
 export function wireInstance({ node, service, checks }: InstanceRecord): WireCheckServiceNode {
 	return { Node: node, Service: service, Checks: checks.length === 0 ? null : checks };
 }
 
-/** Returns a list with the instance, or an empty list if the message lacks its node or service. */
+/**
+ * Converts a message to a record. The result is a list for use with `flatMap`: it is empty if the message has no node
+ * or no service.
+ */
 export function instanceRecord({ Node: node, Service: service, Checks }: WireCheckServiceNode): InstanceRecord[] {
 	if (node === null || service === null) return [];
 	return [{ node, service: { ...service, node: node.node }, checks: Checks ?? [] }];
 }
 
 /**
- * Prepares an instance for a service's list of instances. In that list, Consul never sends nil as the service's
- * metadata.
+ * Replaces null service metadata with an empty map, because Consul never sends nil metadata when it lists a service's
+ * instances.
  */
 export function listedInstance(instance: InstanceRecord): InstanceRecord {
 	const { service } = instance;

@@ -7,9 +7,10 @@ import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import { type Caller, sendRead, sendWrite, servedRead, toWriteOptions } from "../caller.ts";
 
+/** Returns the endpoints for network coordinates, which send each call to a server. */
 export function coordinateClient(caller: Caller): CoordinateEndpoints {
 	const nodes: CoordinateEndpoints["nodes"] = (options) =>
-		sendRead(caller, methods.coordinates, { fields: {}, options, take: coordinatesFromWire, cacheKey: "" });
+		sendRead(caller, methods.coordinates, { fields: {}, options, extract: coordinatesFromWire, cacheKey: "" });
 
 	return {
 		async update({ node, segment, coordinate }, options) {
@@ -17,7 +18,7 @@ export function coordinateClient(caller: Caller): CoordinateEndpoints {
 		},
 		nodes,
 		node: (name, options) =>
-			sendRead(caller, methods.nodeCoordinates, { fields: { Node: name }, options, take: coordinatesFromWire }),
+			sendRead(caller, methods.nodeCoordinates, { fields: { Node: name }, options, extract: coordinatesFromWire }),
 		async datacenters() {
 			const argument = { ...methods.coordinateDatacenters.argument.zero, Datacenter: caller.datacenter };
 			const all = await caller.call(methods.coordinateDatacenters, argument, { isRead: true, waitMs: 0 });
@@ -41,6 +42,7 @@ export function coordinateClient(caller: Caller): CoordinateEndpoints {
 	};
 }
 
+/** Returns the RPC methods that receive the calls of `coordinateClient` on a server. */
 export function coordinateServed({ coordinate }: Endpoints): ServedMethod[] {
 	if (coordinate === undefined) return [];
 	return [

@@ -7,6 +7,9 @@ import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import { type Caller, sendRead, sendWrite, servedRead, toWriteOptions } from "../caller.ts";
 
+// Enrollment is how agents join a secure cluster and receive their credentials. All of its calls share one RPC method,
+// whose request carries the endpoint's name and a JSON argument. Only `follow`, a blocking query, has its own method.
+
 type MethodName = Exclude<keyof EnrollmentEndpoints, "follow">;
 
 /** Decodes the JSON argument of a method and calls the method. */
@@ -60,6 +63,7 @@ const handlers: Readonly<Record<MethodName, Handler>> = {
 	},
 };
 
+/** Returns enrollment endpoints that send each call to a server. */
 export function enrollmentClient(caller: Caller): EnrollmentEndpoints {
 	async function call(method: MethodName, options: WriteOptions, argument: unknown = null) {
 		const fields = { Method: method, Argument: JSON.stringify(argument) };
@@ -70,7 +74,8 @@ export function enrollmentClient(caller: Caller): EnrollmentEndpoints {
 	return {
 		async createToken(input, options) {
 			const created = await call("createToken", options, input);
-			// An older leader does not know this kind, and creates a client token instead.
+			// An older leader does not know the kind `datacenter`, and silently creates a client token instead. Report that
+			// as an error.
 			if (input.kind === "datacenter" && decodeJoinToken(created.token).kind !== input.kind)
 				throw new DiscoError(
 					"SERVERS_OUTDATED",
@@ -86,7 +91,7 @@ export function enrollmentClient(caller: Caller): EnrollmentEndpoints {
 			sendRead(caller, methods.followEnrollment, {
 				fields: { Report: JSON.stringify(report) },
 				options,
-				take: ({ Answer }) => JSON.parse(Answer),
+				extract: ({ Answer }) => JSON.parse(Answer),
 			}),
 		admitConsul: (agent, options) => call("admitConsul", options, agent),
 		stage: (options) => call("stage", options),
@@ -100,6 +105,7 @@ export function enrollmentClient(caller: Caller): EnrollmentEndpoints {
 	};
 }
 
+/** Returns the RPC methods that receive the calls of `enrollmentClient` on a server. */
 export function enrollmentServed({ enrollment }: Endpoints): ServedMethod[] {
 	if (enrollment === undefined) return [];
 	return [
@@ -120,6 +126,7 @@ export function enrollmentServed({ enrollment }: Endpoints): ServedMethod[] {
 	];
 }
 
+/** Parses an agent's report about its credentials. Missing fields get empty values, and an unknown stage is dropped. */
 function parseFollowReport(json: string): FollowReport {
 	const { stage: name, ...report } = decodeBody(json, followReport);
 	const stage = clusterStages.find((each) => each === name);

@@ -4,7 +4,7 @@ import { sendWrite } from "../caller.ts";
 
 /** A user event, as it is sent to the server that broadcasts it. */
 export interface EncodedEvent {
-	/** The event's name, without the prefix. */
+	/** The event's name, without the prefix that marks user events in gossip. */
 	readonly name: string;
 	/** The payload, already encoded for gossip. */
 	readonly payload: Uint8Array;

@@ -4,7 +4,10 @@ import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import type { Caller } from "../caller.ts";
 
-/** Asks a server to explain a request. The server checks the token. */
+/**
+ * Requests an explanation from a server of why ACLs allow or deny a request, and returns it as JSON. The server checks
+ * the caller's token.
+ */
 export async function requestAclExplanation(
 	caller: Caller,
 	{ node, token, body }: ExplainQuestion,
@@ -16,6 +19,7 @@ export async function requestAclExplanation(
 	try {
 		return (await caller.call(methods.explainAcl, argument, kind)).Explanation;
 	} catch (error) {
+		// "rpc: can't find" begins the error for an RPC method that the server does not have.
 		if (errorCode(error) !== "RPC_FAILED" || !errorMessage(error).startsWith("rpc: can't find")) throw error;
 		throw new DiscoError(
 			"ACL_EXPLAIN_ELSEWHERE",
@@ -25,6 +29,7 @@ export async function requestAclExplanation(
 	}
 }
 
+/** Returns the RPC method that receives the calls of `requestAclExplanation` on a server. */
 export function explainServed(explain: Explain | undefined): ServedMethod[] {
 	if (explain === undefined) return [];
 	return [

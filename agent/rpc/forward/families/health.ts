@@ -9,15 +9,19 @@ import { instanceRecord, wireInstance } from "./convert.ts";
 import { nearestFirst } from "./near.ts";
 import { metaFilter, requestedTags, serviceFields } from "./service-request.ts";
 
+/**
+ * Returns health endpoints that send each call to a server. Setting `cacheKey`, even to an empty string, enables the
+ * reply cache for a read.
+ */
 export function healthClient(caller: Caller): HealthEndpoints {
 	return {
 		node: (name, options) =>
-			sendRead(caller, methods.nodeChecks, { fields: { Node: name }, options, take: checksFromWire, cacheKey: "" }),
+			sendRead(caller, methods.nodeChecks, { fields: { Node: name }, options, extract: checksFromWire, cacheKey: "" }),
 		checks: (service, options) =>
 			sendRead(caller, methods.serviceChecks, {
 				fields: serviceFields(service, options),
 				options,
-				take: checksFromWire,
+				extract: checksFromWire,
 				cacheKey: "",
 			}),
 		service: (name, options) =>
@@ -25,9 +29,9 @@ export function healthClient(caller: Caller): HealthEndpoints {
 				cacheKey: options.passing === true ? "passing" : "",
 				fields: Object.assign(serviceFields(name, options), { CallerFilters: options.filter !== undefined }),
 				options,
-				*takeInSteps({ Nodes }) {
+				*extractInSteps({ Nodes }) {
 					const all = yield* flatMapInSteps(Nodes ?? [], instanceRecord);
-					// Consul's servers also leave it to the agent to filter out instances that are not passing.
+					// The request has no field for `passing`, so filter here, as Consul's agents do.
 					return options.passing === true ? all.filter(isPassing) : all;
 				},
 			}),
@@ -36,13 +40,13 @@ export function healthClient(caller: Caller): HealthEndpoints {
 				cacheKey: "",
 				fields: { State: status, ...metaFilter(options) },
 				options,
-				take: checksFromWire,
+				extract: checksFromWire,
 			}),
 		byAddress: (address, options) =>
 			sendRead(caller, methods.serviceNodes, {
 				fields: { ServiceAddress: address },
 				options,
-				take: ({ ServiceNodes }) => ServiceNodes ?? [],
+				extract: ({ ServiceNodes }) => ServiceNodes ?? [],
 			}),
 	};
 }
@@ -60,11 +64,12 @@ function checksFromWire({
 }
 
 /**
- * Lists of up to this many instances are sent unfiltered to callers that filter for themselves, so that both agents can
- * cache the whole list.
+ * Lists of up to this many instances are sent unfiltered if the caller applies the filter itself (`CallerFilters`). The
+ * server and the caller can then cache a single list for all filters.
  */
 const unfilteredMax = 32;
 
+/** Returns the RPC methods that receive the calls of `healthClient` on a server. */
 export function healthServed(endpoints: Endpoints, { filters }: { readonly filters?: ResultFilters }): ServedMethod[] {
 	const { health } = endpoints;
 	return [

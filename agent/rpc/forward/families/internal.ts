@@ -22,6 +22,7 @@ import { summariesClient, summariesServed } from "./summaries.ts";
 /** The start of the error that a server returns for a method that it does not have. */
 const unknownMethodPrefix = "rpc: can't find";
 
+/** Returns the endpoints for dumps and summaries of the whole catalog, which send each call to a server. */
 export function internalClient(caller: Caller): InternalEndpoints {
 	const nodeInfoDecoder = (datacenter: string) => (info: WireNodeInfo) =>
 		nodeInfoFromWire(info, datacenter || caller.datacenter);
@@ -32,7 +33,7 @@ export function internalClient(caller: Caller): InternalEndpoints {
 				cacheKey: "",
 				fields: {},
 				options,
-				*takeInSteps({ Nodes }) {
+				*extractInSteps({ Nodes }) {
 					return groupByService(yield* flatMapInSteps(Nodes ?? [], instanceRecord));
 				},
 			}),
@@ -41,7 +42,7 @@ export function internalClient(caller: Caller): InternalEndpoints {
 				cacheKey: "",
 				fields: {},
 				options,
-				takeInSteps: ({ Dump }) => flatMapInSteps(Dump ?? [], (info) => [nodeInfoDecoder(options.datacenter)(info)]),
+				extractInSteps: ({ Dump }) => flatMapInSteps(Dump ?? [], (info) => [nodeInfoDecoder(options.datacenter)(info)]),
 			}),
 	};
 
@@ -52,22 +53,25 @@ export function internalClient(caller: Caller): InternalEndpoints {
 			sendRead(caller, methods.serviceChanges, {
 				fields: { Since: since },
 				options,
-				take: ({ IsWhole, Services }) => ({ IsWhole, Services: Services ?? [] }),
+				extract: ({ IsWhole, Services }) => ({ IsWhole, Services: Services ?? [] }),
 			}).catch((error: unknown) => {
 				if (errorCode(error) !== "RPC_FAILED" || !errorMessage(error).includes(unknownMethodPrefix)) throw error;
+
+				// The server runs Consul or an older disco. An undefined value tells the caller that the method is not
+				// supported.
 				return { value: undefined, index: 1, knownLeader: true, lastContactMs: 0 };
 			}),
 		nodeInfo: (name, options) =>
 			sendRead(caller, methods.nodeInfo, {
 				fields: { Node: name },
 				options,
-				take: ({ Dump }) => (Dump ?? []).map(nodeInfoDecoder(options.datacenter))[0],
+				extract: ({ Dump }) => (Dump ?? []).map(nodeInfoDecoder(options.datacenter))[0],
 			}),
 		catalogOverview: (options) =>
 			sendRead(caller, methods.catalogOverview, {
 				fields: {},
 				options,
-				take: ({ Nodes, Services, Checks }) => ({
+				extract: ({ Nodes, Services, Checks }) => ({
 					nodes: (Nodes ?? []).map(countFromWire),
 					services: (Services ?? []).map(countFromWire),
 					checks: (Checks ?? []).map(countFromWire),
@@ -76,7 +80,10 @@ export function internalClient(caller: Caller): InternalEndpoints {
 	};
 }
 
-/** Returns the methods for status pages, and the one that Consul's clients call to fire events. */
+/**
+ * Returns the RPC methods for dumps and summaries of the catalog, and the one that client agents call to fire user
+ * events.
+ */
 export function internalServed(
 	{ internal }: Endpoints,
 	options: {
@@ -97,6 +104,7 @@ export function internalServed(
 }
 
 function dumpsServed(internal: InternalEndpoints, { filters }: { readonly filters?: ResultFilters }): ServedMethod[] {
+	// `ImportedDump` lists the nodes of peered clusters, which disco does not support.
 	const noImports = { ImportedDump: null };
 	return [
 		...summariesServed(internal),
@@ -104,7 +112,8 @@ function dumpsServed(internal: InternalEndpoints, { filters }: { readonly filter
 			methods.serviceChanges,
 			({ Since }, options) => internal.serviceChanges(Since, options),
 			(changes) => {
-				// This server forwarded the request to an older leader, which does not have the method.
+				// The value is undefined if this server forwarded the request to an older leader that does not have the method.
+				// Pass the leader's error on to the caller.
 				if (changes === undefined)
 					throw new DiscoError("RPC_FAILED", `${unknownMethodPrefix} method Disco.ServiceChanges`);
 				return changes;

@@ -13,7 +13,7 @@ import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import { type Caller, toQueryMeta, toWriteOptions } from "../caller.ts";
 
-/** The part of a gossip pool that manages its keys. */
+/** The part of a gossip pool that manages its encryption keys. */
 export interface KeyringPool {
 	readonly isEncrypted: boolean;
 	keyring(
@@ -31,9 +31,9 @@ export interface KeyringPool {
 type KeyringEndpoint = NonNullable<OperatorEndpoints["keyring"]>;
 
 /**
- * Returns a function that lists or changes the keys of every pool that a server can reach: the WAN pool, the LAN pool
- * of its own datacenter and, through their servers, the LAN pools of the other datacenters. An unreachable pool is
- * reported as failed.
+ * Returns a function that lists or changes the gossip encryption keys of every pool that a server can reach: the WAN
+ * pool, the LAN pool of its own datacenter and, through their servers, the LAN pools of the other datacenters. An
+ * unreachable pool is reported as failed.
  */
 export function createKeyringEndpoint(deps: {
 	readonly datacenter: string;
@@ -44,8 +44,8 @@ export function createKeyringEndpoint(deps: {
 	/** Returns all known datacenters, including this one. */
 	readonly datacenters: () => readonly string[];
 	/**
-	 * Returns the names of the nodes that were removed from the cluster, and the entries for removed datacenters. These
-	 * members are ignored, even if they are still running.
+	 * Returns the names of the nodes that were removed from the cluster, plus `datacenterEntry(name)` for each removed
+	 * datacenter. Keyring operations skip these members, even if they are still running.
 	 */
 	readonly removedNodes?: () => ReadonlySet<string>;
 	/** Returns the operator endpoints of a datacenter. Fails with `DATACENTER_UNKNOWN`. */
@@ -62,14 +62,19 @@ export function createKeyringEndpoint(deps: {
 	function isRemovedFromWan(member: string, removed: ReadonlySet<string>): boolean {
 		const dotIndex = member.lastIndexOf(".");
 		const datacenter = member.slice(dotIndex + 1);
-		return (
-			removed.has(datacenterEntry(datacenter)) ||
-			(datacenter === ownDatacenter && removed.has(member.slice(0, dotIndex)))
-		);
+		if (removed.has(datacenterEntry(datacenter))) return true;
+
+		// The removed node names apply only to this datacenter.
+		return datacenter === ownDatacenter && removed.has(member.slice(0, dotIndex));
 	}
 
-	async function queryPool(pool: KeyringPool, isWan: boolean, question: KeyringQuestion): Promise<KeyringPoolReport> {
+	async function queryPool(
+		pool: KeyringPool,
+		kind: "lan" | "wan",
+		question: KeyringQuestion,
+	): Promise<KeyringPoolReport> {
 		const { operation, key, relayFactor } = question;
+		const isWan = kind === "wan";
 		const report = { ...emptyReport, isWan, datacenter: ownDatacenter };
 
 		if (pool.isEncrypted) {
@@ -79,9 +84,10 @@ export function createKeyringEndpoint(deps: {
 			return { ...report, ...summarizeReport(await pool.keyring(operation, options)) };
 		}
 
-		// These messages are the same as Consul's.
+		// Without encryption there is no keyring. Report a failure of this server, with Consul's messages.
 		const problem = operation === "list-keys" ? "Keyring is empty" : "No keyring to modify";
-		const messages = { [isWan ? `${nodeName}.${ownDatacenter}` : nodeName]: `${problem} (encryption not enabled)` };
+		const memberName = isWan ? `${nodeName}.${ownDatacenter}` : nodeName;
+		const messages = { [memberName]: `${problem} (encryption not enabled)` };
 		return { ...report, memberCount: 1, messages, error: "1/1 nodes reported failure" };
 	}
 
@@ -100,13 +106,14 @@ export function createKeyringEndpoint(deps: {
 		if (lan === undefined) return [];
 
 		const { wan } = lan;
-		if (localOnly || isForwarded || wan === undefined) return [await queryPool(lan, false, question)];
+		// A forwarded request covers only this LAN pool, because the server that forwarded it handles all other pools.
+		if (localOnly || isForwarded || wan === undefined) return [await queryPool(lan, "lan", question)];
 
 		const removed = removedNodes();
 		const others = deps.datacenters().filter((each) => each !== ownDatacenter && !removed.has(datacenterEntry(each)));
 		const [wanReport, lanReport, ...remoteReports] = await Promise.all([
-			queryPool(wan, true, question),
-			queryPool(lan, false, question),
+			queryPool(wan, "wan", question),
+			queryPool(lan, "lan", question),
 			...others.map((each) => queryDatacenter(each, question, options)),
 		] as const);
 		return [wanReport, lanReport, ...remoteReports.flat()];
@@ -137,6 +144,7 @@ const operationNames = {
 	"remove-key": "remove",
 } as const satisfies Record<KeyringOperation, string>;
 
+/** Returns a keyring endpoint that sends each operation to a server. */
 export function keyringClient(caller: Caller): KeyringEndpoint {
 	return async ({ operation, key, relayFactor, localOnly, isForwarded }, { datacenter, token }) => {
 		const argument = {
@@ -167,6 +175,7 @@ export function keyringClient(caller: Caller): KeyringEndpoint {
 	};
 }
 
+/** Returns the RPC method that receives the calls of `keyringClient` on a server. */
 export function keyringServed(
 	{ operator }: Endpoints,
 	{ datacenter }: { readonly datacenter: string },
@@ -182,21 +191,21 @@ export function keyringServed(
 
 			const meta = toQueryMeta({ index: 1, knownLeader: true, lastContactMs: 0 });
 			const key = Buffer.from(Key, "base64");
-			// An invalid key is reported with Consul's error text, which does not reveal the key.
 			const isValidBase64 = key.toString("base64") === Key;
-			const reports = isValidBase64
-				? await keyring(
-						{
-							operation: operation as KeyringOperation,
-							...(Key === "" ? {} : { key: new Uint8Array(key) }),
-							relayFactor,
-							localOnly,
-							isForwarded,
-						},
-						toWriteOptions(argument),
-					)
-				: [{ ...emptyReport, datacenter, memberCount: 1, error: "illegal base64 data at input byte 0" }];
+			if (!isValidBase64) {
+				// Use Consul's error text, which does not reveal the key.
+				const failure = { ...emptyReport, datacenter, memberCount: 1, error: "illegal base64 data at input byte 0" };
+				return { ...meta, Responses: [wireReport(failure)] };
+			}
 
+			const request = {
+				operation: operation as KeyringOperation,
+				...(Key === "" ? {} : { key: new Uint8Array(key) }),
+				relayFactor,
+				localOnly,
+				isForwarded,
+			};
+			const reports = await keyring(request, toWriteOptions(argument));
 			return { ...meta, Responses: reports.map(wireReport) };
 		}),
 	];

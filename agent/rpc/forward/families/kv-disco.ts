@@ -5,14 +5,17 @@ import { type ServedMethod, served } from "../../wire/rpc.ts";
 import type { WireKvChange, WireKvPageEntry } from "../../wire/structs.ts";
 import { type Caller, sendRead, sendWrite, servedRead, toWriteOptions } from "../caller.ts";
 
-/** Returns the KV methods that only disco has. */
+/**
+ * Returns the KV endpoints that Consul does not have, which send each call to a server. `page` lists and searches keys
+ * one page at a time, and `change` modifies several keys in one request.
+ */
 export function discoKvClient(caller: Caller): Required<Pick<KvEndpoints, "page" | "change">> {
 	return {
 		page: ({ prefix, search, inValues, after, limit }, options) =>
 			sendRead(caller, methods.kvPage, {
 				fields: { Prefix: prefix, Search: search, InValues: inValues, After: after, Limit: limit },
 				options,
-				take: ({ Entries, Next, Total }): KvPage => ({
+				extract: ({ Entries, Next, Total }): KvPage => ({
 					entries: (Entries ?? []).map(entryFromWire),
 					...(Next === "" ? {} : { next: Next }),
 					total: Total,
@@ -44,6 +47,7 @@ function explainUnknownMethod(error: unknown): never {
 	throw new DiscoError("KV_METHOD_UNKNOWN", text, { cause: error });
 }
 
+/** Returns the RPC methods that receive the calls of `discoKvClient` on a server. */
 export function discoKvServed({ page, change }: KvEndpoints): ServedMethod[] {
 	if (page === undefined || change === undefined) return [];
 
@@ -70,12 +74,14 @@ export function discoKvServed({ page, change }: KvEndpoints): ServedMethod[] {
 }
 
 /**
- * Returns the fields that pass the author and the note on to another agent. That agent's ACL guard verifies the author.
+ * Returns the RPC fields that carry a write's author and note to another agent. The receiver treats the author as
+ * unverified until its ACL guard has checked it.
  */
 export function originFields({ author, note = "" }: WriteOptions): { readonly Author: string; readonly Note: string } {
 	return { Author: author?.name ?? "", Note: note };
 }
 
+/** Converts the fields from `originFields` back to write options. */
 export function originOptions({ Author: name, Note: note }: { readonly Author: string; readonly Note: string }): {
 	readonly author?: Author;
 	readonly note?: string;

@@ -10,10 +10,13 @@ import { type Caller, sendRead, sendWrite, servedRead, toWriteOptions } from "..
 import { discoKvClient, discoKvServed, originFields, originOptions } from "./kv-disco.ts";
 
 const noBytes = new Uint8Array();
-/** The operations whose reply says whether their condition was met. For all other operations, Consul replies false. */
+/**
+ * The operations whose reply says whether their condition was met. For all other operations, Consul replies false even
+ * on success, so their reply is ignored.
+ */
 const conditionalOperations: ReadonlySet<string> = new Set(["cas", "delete-cas", "lock", "unlock"]);
 
-/** Returns KV endpoints that send each call to a server. */
+/** Returns KV endpoints that send each call to a server. An empty `cacheKey` enables the reply cache for a read. */
 export function kvClient(caller: Caller): KvEndpoints {
 	return {
 		async write(write, options) {
@@ -30,7 +33,7 @@ export function kvClient(caller: Caller): KvEndpoints {
 			sendRead(caller, methods.kvGet, {
 				fields: { Key: key },
 				options,
-				take: ({ Entries }) => {
+				extract: ({ Entries }) => {
 					const [entry] = Entries ?? [];
 					return entry === undefined ? undefined : toKvRecord(entry);
 				},
@@ -40,21 +43,22 @@ export function kvClient(caller: Caller): KvEndpoints {
 				cacheKey: "",
 				fields: { Key: prefix },
 				options,
-				takeInSteps: ({ Entries }) => flatMapInSteps(Entries ?? [], (entry) => [toKvRecord(entry)]),
+				extractInSteps: ({ Entries }) => flatMapInSteps(Entries ?? [], (entry) => [toKvRecord(entry)]),
 			}),
 		keys: (prefix, separator, options) =>
 			sendRead(caller, methods.kvListKeys, {
 				cacheKey: "",
+				// `Seperator` is how Consul spells this field.
 				fields: { Prefix: prefix, Seperator: separator },
 				options,
-				take: ({ Keys }) => Keys ?? [],
+				extract: ({ Keys }) => Keys ?? [],
 			}),
 		...discoKvClient(caller),
 		history: (key, options) =>
 			sendRead(caller, methods.kvHistory, {
 				fields: { Key: key },
 				options,
-				take: ({ Revisions }) =>
+				extract: ({ Revisions }) =>
 					(Revisions ?? []).map(({ Key, Index, Value, Flags, TimeMs, Author, Note }) => ({
 						key: Key,
 						index: Index,
@@ -132,6 +136,7 @@ function historyServed({ history, keepHistory }: KvEndpoints): ServedMethod[] {
 	];
 }
 
+/** Converts a write to the entry that Consul's request carries. A `delete-tree` sends its prefix as the key. */
 function wireWrite(write: KvWrite): KvEntry {
 	return {
 		...keyMsgpack.zero,
@@ -145,17 +150,17 @@ function wireWrite(write: KvWrite): KvEntry {
 function writeFromWire(operation: string, entry: KvEntry): KvWrite {
 	const { key, flags, session = "", modifyIndex: index } = entry;
 	// The value is a view into the connection's buffer, so copy it before the state store keeps it.
-	const value = () => (entry.value ?? noBytes).slice();
+	const copyValue = () => (entry.value ?? noBytes).slice();
 	if (key === "" && operation !== "delete-tree") throw new DiscoError("KV_KEY_EMPTY", "Must provide key");
 
 	switch (operation) {
 		case "set":
-			return { operation, key, value: value(), flags };
+			return { operation, key, value: copyValue(), flags };
 		case "cas":
-			return { operation, key, value: value(), flags, index };
+			return { operation, key, value: copyValue(), flags, index };
 		case "lock":
 		case "unlock":
-			return { operation, key, value: value(), flags, session };
+			return { operation, key, value: copyValue(), flags, session };
 		case "delete":
 			return { operation, key };
 		case "delete-cas":

@@ -18,9 +18,9 @@ export interface ListDelta<Item> {
 type Changes<Item> = Pick<ListDelta<Item>, "items" | "removed">;
 
 /**
- * Returns a function that compares a list with the version that a caller already has. The function remembers the lists
- * that it has seen. Elements are compared by identity, so an unchanged element must be the same object in the next
- * list.
+ * Returns a function that computes the difference between a list and the version that a caller already has. It gives
+ * each list a version ID and remembers the most recent lists. Elements are compared by identity, so an unchanged
+ * element must be the same object in the next list.
  */
 export function createListVersions<Item extends object>(keyOf: (item: Item) => string) {
 	const lists = new BoundedMap<string, readonly Item[]>({ entriesMax: versionsMax });
@@ -29,8 +29,8 @@ export function createListVersions<Item extends object>(keyOf: (item: Item) => s
 	const lastChanges = new WeakMap<readonly Item[], { readonly base: string; readonly changes: Changes<Item> }>();
 
 	function rememberVersion(list: readonly Item[]): string {
-		// A random ID also keeps a caller from comparing against another token's list, which may contain names that its own
-		// token must not see.
+		// The ID is random so that a caller cannot guess the version of another token's list. A difference from that list
+		// would reveal names that the caller's own token must not see.
 		const version = versions.get(list) ?? randomUUID();
 		versions.set(list, version);
 		lists.set(version, list);
@@ -55,11 +55,13 @@ function diffLists<Item>(
 	keyOf: (item: Item) => string,
 ): Changes<Item> {
 	const changed = after.filter((item, at) => item !== before[at]);
+	// Fast path: if every position still has the same key, nothing was added, removed or moved.
 	const isInPlace =
 		before.length === after.length &&
 		after.every((item, at) => item === before[at] || keyOf(item) === keyOf(before[at] as Item));
 	if (isInPlace) return { items: changed, removed: [] };
 
+	// Elements may have shifted, so exclude those that only changed their position.
 	const old = new Set(before);
 	const keys = new Set(after.map(keyOf));
 	return {
@@ -86,6 +88,7 @@ export function applyListChanges<Item>(
 		changed.delete(key);
 	}
 
+	// The remaining items had no counterpart in the base list, so they are new.
 	if (changed.size > 0) {
 		list.push(...changed.values());
 		list.sort((a, b) => compare(keyOf(a), keyOf(b)));

@@ -1,6 +1,9 @@
 import type { Endpoints, Result } from "../../../endpoints/index.ts";
 
-/** Sorts a result by distance from the request's source node. Without a source node, the order stays the same. */
+/**
+ * Sorts a result by network distance from the request's source node, nearest first. Without a source node, the order
+ * stays the same.
+ */
 export async function nearestFirst<Item>(
 	{ coordinate }: Endpoints,
 	{ Source: source, Token: token }: { readonly Source: { readonly Node: string }; readonly Token: string },

@@ -14,11 +14,15 @@ type WireHealth = Infer<typeof autopilotHealth>;
 type WireState = Infer<typeof autopilotState>;
 
 const nanosecondsPerMs = 1e6;
-/** Serf's names for the status of a member. A status is sent as its index in this list. */
+/**
+ * The names that the gossip protocol (Serf) uses for the status of a member. A status is sent as its index in this
+ * list.
+ */
 const serfStatuses: readonly string[] = ["none", "alive", "leaving", "left", "failed"];
 /** The Raft protocol version that Consul's servers report. */
 const raftProtocolVersion = "3";
 
+/** Returns operator endpoints (Raft, autopilot, keyring and usage) that send each call to a server. */
 export function operatorClient(caller: Caller): OperatorEndpoints {
 	return {
 		keyring: keyringClient(caller),
@@ -43,7 +47,7 @@ export function operatorClient(caller: Caller): OperatorEndpoints {
 		},
 		async autopilotConfiguration(options) {
 			const config = await sendRawRead(caller, methods.autopilotGet, {}, options);
-			// The reply has no other metadata.
+			// This reply carries no query metadata, so use the configuration's own index and defaults for the rest.
 			return {
 				value: config,
 				index: Math.max(1, config.modifyIndex),
@@ -55,7 +59,8 @@ export function operatorClient(caller: Caller): OperatorEndpoints {
 			const Config = newRecord({ ...autopilotDefaults, ...content }, index);
 			const CAS = index !== undefined;
 			const wasApplied = await sendWrite(caller, methods.autopilotSet, { Config, CAS }, options);
-			// As with `KVS.Apply`, Consul replies false if the request had no condition.
+			// Consul replies false to a request without check-and-set (CAS) even on success, so ignore the reply in that
+			// case.
 			return !CAS || wasApplied;
 		},
 		autopilotHealth: async (options) => healthFromWire(await sendRawRead(caller, methods.serverHealth, {}, options)),
@@ -63,12 +68,15 @@ export function operatorClient(caller: Caller): OperatorEndpoints {
 			sendRead(caller, methods.usage, {
 				fields: {},
 				options,
-				take: ({ Usage }) => usageFromWire(Object.values(Usage ?? {})[0]),
+				extract: ({ Usage }) => usageFromWire(Object.values(Usage ?? {})[0]),
 			}),
 	};
 }
 
-/** Returns the `Operator` methods. `datacenter` is this server's datacenter. */
+/**
+ * Returns the RPC methods that receive the calls of `operatorClient` on a server. `datacenter` is this server's
+ * datacenter.
+ */
 export function operatorServed(
 	{ operator }: Endpoints,
 	{ datacenter }: { readonly datacenter: string },
@@ -108,6 +116,7 @@ export function operatorServed(
 			const { createIndex: _, modifyIndex, ...content } = argument.Config;
 			const index = argument.CAS ? modifyIndex : undefined;
 			const wasApplied = await operator.setAutopilotConfiguration(content, index, toWriteOptions(argument));
+			// Like Consul, reply true only to a successful check-and-set (CAS).
 			return argument.CAS && wasApplied;
 		}),
 		served(methods.autopilotState, async (argument, call) =>
@@ -175,7 +184,7 @@ function wireState({ healthy, failureTolerance, servers }: AutopilotHealth): Wir
 						IsLeader: server.leader,
 						NodeType: server.voter ? "voter" : "read-replica",
 					},
-					State: server.leader ? "leader" : server.voter ? "voter" : "non-voter",
+					State: formatRaftRole(server),
 					Stats: {
 						LastContact: Math.round(server.lastContactMs * nanosecondsPerMs),
 						LastTerm: server.lastTerm,
@@ -186,6 +195,11 @@ function wireState({ healthy, failureTolerance, servers }: AutopilotHealth): Wir
 			]),
 		),
 	};
+}
+
+function formatRaftRole({ leader, voter }: { readonly leader: boolean; readonly voter: boolean }): string {
+	if (leader) return "leader";
+	return voter ? "voter" : "non-voter";
 }
 
 type WireUsage = NonNullable<Infer<typeof usage>["Usage"]>[string];

@@ -14,6 +14,7 @@ type WireSource = Infer<typeof querySource>;
 /** Consul's error text for reading or executing a query that does not exist. */
 const notFound = "Query not found";
 
+/** Returns the endpoints for prepared queries, which send each call to a server. */
 export function queryClient(caller: Caller): QueryEndpoints {
 	return {
 		create: (query, options) =>
@@ -30,21 +31,21 @@ export function queryClient(caller: Caller): QueryEndpoints {
 				sendRead(caller, methods.queryGet, {
 					fields: { QueryID: id },
 					options,
-					take: ({ Queries }) => Queries?.[0],
+					extract: ({ Queries }) => Queries?.[0],
 				}),
 			),
 		list: (options) =>
 			sendRead(caller, methods.queryList, {
 				fields: {},
 				options,
-				take: ({ Queries }) => Queries ?? [],
+				extract: ({ Queries }) => Queries ?? [],
 			}),
 		execute: (idOrName, source, options) =>
 			catchNotFound(
 				sendRead(caller, methods.queryExecute, {
 					fields: { QueryIDOrName: idOrName, Limit: source.limit ?? 0, ...wireSource(source, caller.datacenter) },
 					options,
-					*takeInSteps({ Service, Nodes, DNS, Datacenter, Failovers }) {
+					*extractInSteps({ Service, Nodes, DNS, Datacenter, Failovers }) {
 						return {
 							service: Service,
 							instances: yield* flatMapInSteps(Nodes ?? [], instanceRecord),
@@ -59,19 +60,20 @@ export function queryClient(caller: Caller): QueryEndpoints {
 			sendRead(caller, methods.queryExecuteRemote, {
 				fields: { Query: { ...queryMsgpack.zero, service }, Limit: limit },
 				options,
-				takeInSteps: ({ Nodes }) => flatMapInSteps(Nodes ?? [], instanceRecord),
+				extractInSteps: ({ Nodes }) => flatMapInSteps(Nodes ?? [], instanceRecord),
 			}),
 		explain: (idOrName, options) =>
 			catchNotFound(
 				sendRead(caller, methods.queryExplain, {
 					fields: { QueryIDOrName: idOrName },
 					options,
-					take: ({ Query }) => Query,
+					extract: ({ Query }) => Query,
 				}),
 			),
 	};
 }
 
+/** Returns the RPC methods that receive the calls of `queryClient` on a server. */
 export function queryServed(
 	{ query }: Endpoints,
 	{ datacenter: ownDatacenter }: { readonly datacenter: string },
@@ -149,6 +151,7 @@ function requireFound<Value>(value: Value | undefined): Value {
 	return value;
 }
 
+/** Turns the RPC error for a missing query back into a result without a value. */
 async function catchNotFound<Value>(pending: Promise<Value>): Promise<Value | typeof notFoundResult> {
 	try {
 		return await pending;
@@ -162,8 +165,8 @@ async function catchNotFound<Value>(pending: Promise<Value>): Promise<Value | ty
 const notFoundResult = { value: undefined, index: 1, knownLeader: true, lastContactMs: 0 } as const;
 
 /**
- * Includes the datacenter with each node, because Consul's servers sort by distance only from nodes in their own
- * datacenter.
+ * Returns the request fields for the node to sort by (`Source`) and for the calling agent's node (`Agent`). Both
+ * include the datacenter, because Consul's servers sort by distance only from nodes in their own datacenter.
  */
 function wireSource({ agentNode, near = "", sourceIp = "" }: QuerySource, Datacenter: string) {
 	return {
@@ -172,7 +175,10 @@ function wireSource({ agentNode, near = "", sourceIp = "" }: QuerySource, Datace
 	};
 }
 
-/** Omits nodes in other datacenters, because distances from them are unknown. */
+/**
+ * Converts the fields from `sourceToWire` back. Nodes in other datacenters are dropped, because distances from them are
+ * unknown.
+ */
 function sourceFromWire(
 	{ Source, Agent }: { readonly Source: WireSource; readonly Agent: WireSource },
 	ownDatacenter: string,

@@ -7,6 +7,7 @@ import type { deregisterRequest, registerRequest } from "../../wire/catalog-stru
 type RegisterRequest = Infer<typeof registerRequest>;
 type DeregisterRequest = Infer<typeof deregisterRequest>;
 
+/** Converts a catalog registration to the fields of a `Catalog.Register` request. */
 export function wireRegistration(registration: Registration): Partial<RegisterRequest> {
 	const { node, service, checks } = registration;
 	return {

@@ -4,7 +4,7 @@ import type { serviceSpecificRequest } from "../../wire/catalog-structs.ts";
 
 type ServiceRequest = Infer<typeof serviceSpecificRequest>;
 
-/** Returns the fields that select a service and its instances. */
+/** Returns the RPC request fields that select a service, and filter its instances by tags and node metadata. */
 export function serviceFields(
 	name: string,
 	{ tags = [], nodeMeta }: { readonly tags?: readonly string[]; readonly nodeMeta?: StringMap },
@@ -17,11 +17,12 @@ export function serviceFields(
 	};
 }
 
+/** Returns the RPC request field that filters by node metadata, or no field if there is no such filter. */
 export function metaFilter({ nodeMeta }: { readonly nodeMeta?: StringMap }) {
 	return nodeMeta === undefined ? {} : { NodeMetaFilters: nodeMeta };
 }
 
-/** Returns the tags that an instance must have. Clients before Consul 1.2 send only one, as `ServiceTag`. */
+/** Returns the tags that an instance must have. Clients before Consul 1.2 send only one tag, in `ServiceTag`. */
 export function requestedTags({ TagFilter, ServiceTag, ServiceTags }: ServiceRequest): {
 	readonly tags?: readonly string[];
 } {

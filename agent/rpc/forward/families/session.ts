@@ -8,9 +8,13 @@ import { type ServedMethod, served } from "../../wire/rpc.ts";
 import type { indexedLocks } from "../../wire/structs.ts";
 import { type Caller, sendRead, sendWrite, servedRead, toQueryMeta, toWriteOptions } from "../caller.ts";
 
-/** The default checks of a session whose request lists none. The agent fills them in, because the server does not. */
+/**
+ * The checks of a session whose request does not specify any. The calling agent must fill them in, because the server
+ * applies no default.
+ */
 const nodeChecksDefault = ["serfHealth"];
 
+/** Returns session endpoints that send each call to a server. */
 export function sessionClient(caller: Caller): SessionEndpoints {
 	return {
 		create: (request, options) =>
@@ -27,6 +31,7 @@ export function sessionClient(caller: Caller): SessionEndpoints {
 				Token: token,
 			};
 
+			// A renewal is marked as a read because it is safe to retry, but only the leader can handle it.
 			const { Sessions } = await caller.call(methods.sessionRenew, argument, {
 				isRead: true,
 				waitMs: 0,
@@ -34,15 +39,17 @@ export function sessionClient(caller: Caller): SessionEndpoints {
 			});
 			return firstSession({ Sessions });
 		},
-		get: (id, options) => sendRead(caller, methods.sessionGet, { fields: idFields(id), options, take: firstSession }),
-		list: (options) => sendRead(caller, methods.sessionList, { fields: {}, options, take: allSessions }),
+		get: (id, options) =>
+			sendRead(caller, methods.sessionGet, { fields: idFields(id), options, extract: firstSession }),
+		list: (options) => sendRead(caller, methods.sessionList, { fields: {}, options, extract: allSessions }),
 		node: (name, options) =>
-			sendRead(caller, methods.sessionsOfNode, { fields: { Node: name }, options, take: allSessions }),
-		locks: (options) => sendRead(caller, methods.sessionLocks, { fields: {}, options, take: locksFromWire }),
+			sendRead(caller, methods.sessionsOfNode, { fields: { Node: name }, options, extract: allSessions }),
+		locks: (options) => sendRead(caller, methods.sessionLocks, { fields: {}, options, extract: locksFromWire }),
 		nodeChecksOf: (session) => session.nodeChecks,
 	};
 }
 
+/** Returns the RPC methods that receive the calls of `sessionClient` on a server. */
 export function sessionServed({ session }: Endpoints): ServedMethod[] {
 	if (session === undefined) return [];
 
@@ -120,7 +127,7 @@ function wireSessions(sessions: readonly SessionRecord[]): Sessions {
 	return { Sessions: sessions };
 }
 
-/** Servers before Consul 1.7 read the ID from `Session`. */
+/** Puts the session's ID in both fields, because servers before Consul 1.7 read it from `Session`. */
 function idFields(id: string) {
 	return { SessionID: id, Session: id };
 }

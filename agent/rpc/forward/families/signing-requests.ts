@@ -11,13 +11,17 @@ interface Subject {
 	readonly name: string;
 }
 
+/**
+ * These match the path of a SPIFFE ID, such as `/agent/client/dc/dc1/id/node1` or `/ns/default/dc/dc1/svc/web`. An
+ * optional `/ap/NAME` prefix specifies an admin partition.
+ */
 const agentPath = /^(?:\/ap\/[^/]+)?\/agent\/client\/dc\/(?<datacenter>[^/]+)\/id\/(?<name>[^/]+)$/;
 const servicePath = /^(?:\/ap\/[^/]+)?\/ns\/[^/]+\/dc\/(?<datacenter>[^/]+)\/svc\/(?<name>[^/]+)$/;
 
 /**
- * Signs a certificate request from a Consul client agent, for the agent itself or for a service. The certificate's URI
- * always gets this cluster's trust domain, because new agents do not know it yet. Fails with `SIGNING_REQUEST_INVALID`,
- * or with any error of the CA's methods.
+ * Signs a certificate signing request (CSR) from a Consul client agent, for the agent itself or for a service. The
+ * trust domain in the request's URI is ignored and replaced with this cluster's, because new agents do not know it yet.
+ * Fails with `SIGNING_REQUEST_INVALID`, or with any error of the CA's methods.
  */
 export async function signConsulCsr(
 	ca: CaEndpoints,
@@ -68,10 +72,12 @@ function wireCertificate(
 	{ isAgent, name }: { readonly isAgent: boolean; readonly name: string },
 ) {
 	const { serialNumber, validFrom, validTo } = new X509Certificate(certificate);
-	// Consul's agents ignore a new certificate unless its index is higher than that of the previous one.
+	// Consul's agents ignore a new certificate unless its index is higher than that of the previous one, so use the start
+	// of its validity, in seconds, as the index.
 	const index = Math.floor(Date.parse(validFrom) / 1000);
 
 	return {
+		// Separate the hex bytes with colons, as in `0a:1b:2c`.
 		SerialNumber: serialNumber.toLowerCase().replace(/(?<=\w)(?=(?:\w\w)+$)/g, ":"),
 		CertPEM: certificate,
 		PrivateKeyPEM: "",

@@ -17,15 +17,18 @@ import { toQueryMeta } from "../caller.ts";
 import { parseAddress } from "../servers.ts";
 
 const connectTimeoutMs = 10_000;
-/** Limits the size of a request or reply, which is usually a few hundred bytes. */
+/**
+ * Limits the size of a request or reply, not counting the archive that follows it. They are usually a few hundred
+ * bytes.
+ */
 const headBytesMax = 64 * 1024;
 /** A restore can take a long time, because the leader waits until a quorum has the state. */
 const restoreTimeoutMs = 300_000;
 const saveTimeoutMs = 60_000;
 
 /**
- * Returns endpoints that open a new connection for each call. `address` returns the server to call, and throws if no
- * server is known.
+ * Returns the endpoints that save and restore snapshots through a server. Each call opens its own connection, on which
+ * the archive is streamed. `address` returns the server to call, and throws if no server is known.
  */
 export function snapshotClient(deps: {
 	readonly network: Network;
@@ -88,6 +91,7 @@ export function snapshotClient(deps: {
 	};
 }
 
+/** Yields the archive that follows the reply, and closes the connection when reading stops. */
 async function* readAll(connection: Connection, incoming: Incoming): AsyncGenerator<Uint8Array, void, undefined> {
 	try {
 		yield* incoming.rest();
@@ -97,8 +101,8 @@ async function* readAll(connection: Connection, incoming: Incoming): AsyncGenera
 }
 
 /**
- * Returns the handler for snapshot connections (first byte 5). The handler resolves when the reply has been sent, and
- * never throws.
+ * Returns the handler for connections that begin with the byte `firstBytes.snapshot`. The handler resolves when the
+ * reply has been sent, and never throws.
  */
 export function serveSnapshots({ snapshot }: GuardedEndpoints): (connection: Connection) => Promise<void> {
 	async function handleRequest(connection: Connection, incoming: Incoming): Promise<void> {

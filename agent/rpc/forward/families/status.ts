@@ -8,18 +8,20 @@ import type { Caller } from "../caller.ts";
 
 const readCall = { isRead: true, waitMs: 0 };
 
+/** Returns status endpoints that send each call to a server. */
 export function statusClient(caller: Caller): StatusEndpoints {
 	const buildArgument = (datacenter = caller.datacenter) => ({
 		...methods.leader.argument.zero,
 		Datacenter: datacenter || caller.datacenter,
 	});
+
 	return {
 		leader: (datacenter) => caller.call(methods.leader, buildArgument(datacenter), readCall),
 		peers: async (datacenter) => (await caller.call(methods.peers, buildArgument(datacenter), readCall)) ?? [],
 	};
 }
 
-/** Returns the methods through which each server reports its own view of the cluster. */
+/** Returns the RPC methods through which each server reports its own view of the cluster. */
 export function statusServed(
 	{ status }: Endpoints,
 	{

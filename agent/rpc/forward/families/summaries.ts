@@ -19,7 +19,10 @@ import { type Caller, sendRead, servedRead } from "../caller.ts";
 import { objectWith, parseCheckedJson, typedFields } from "./checked-json.ts";
 import { applyListChanges, createListVersions, type ListDelta } from "./list-versions.ts";
 
-/** The number of lists that a caller caches. It needs one for each combination of datacenter and token. */
+/**
+ * The maximum number of lists that a calling agent caches. It needs one list for each combination of datacenter and
+ * token.
+ */
 const cachedListsMax = 32;
 
 type SummariesMethod = typeof methods.serviceSummaries;
@@ -50,7 +53,11 @@ const nodeSummary = objectWith(
 	{ ChangedAt: text, Meta: mapOf(text) },
 );
 
-/** Requests summaries from the servers, which send only the changes since their last reply. */
+/**
+ * Returns the endpoints that request summaries of all services and nodes from a server. The server sends only the
+ * changes since the version that this agent has cached. If it does not support summaries, they are computed from the
+ * full `dumps`.
+ */
 export function summariesClient(
 	caller: Caller,
 	dumps: Dumps,
@@ -82,15 +89,19 @@ interface CachedList<Item> {
 	readonly list: readonly Item[];
 }
 
+/**
+ * Returns a function that reads a list of summaries, by requesting the changes and applying them to the cached list.
+ */
 function createSummariesReader<Item extends object>(
 	caller: Caller,
 	method: SummariesMethod,
 	settings: {
 		readonly keyOf: (item: Item) => string;
+		// Validates the JSON of one summary.
 		readonly check: Decoder<unknown>;
 		/** Orders the keys as the server does. The default is byte order. */
 		readonly compare?: (a: string, b: string) => number;
-		/** Used for servers that lack the method: Consul and older versions of disco. */
+		/** Reads the list if the server does not have the method, because it runs Consul or an older disco. */
 		readonly fallback: (options: ReadOptions) => Promise<Result<readonly Item[]>>;
 	},
 ): (options: ReadOptions) => Promise<Result<readonly Item[]>> {
@@ -99,8 +110,10 @@ function createSummariesReader<Item extends object>(
 
 	function applyDelta(cacheKey: string, base: CachedList<Item> | undefined, delta: ListDelta<Item>): readonly Item[] {
 		const latest = cache.peek(cacheKey);
-		// Concurrent callers get the same list object, so that everything derived from it can be shared.
+		// A concurrent call may have cached this version already. If so, return the same list object, so that everything
+		// derived from it can be shared.
 		const isCached = latest?.version === delta.version;
+		// An empty base means that the server sent the complete list.
 		const before = delta.base === "" ? [] : (base?.list ?? []);
 		const list = isCached ? latest.list : applyListChanges(before, delta, { keyOf, compare });
 
@@ -114,19 +127,21 @@ function createSummariesReader<Item extends object>(
 
 		try {
 			const fields = { Known: cached?.version ?? "" };
-			const reply = await sendRead(caller, method, { fields, options, take: (reply) => reply });
+			const reply = await sendRead(caller, method, { fields, options, extract: (reply) => reply });
 			const { Version: version, Base: base, Items, Removed } = reply.value;
 
 			const parse = (json: string) => [Object.freeze(parseCheckedJson<Item>(json, check))];
 			const items = await inSlices(flatMapInSteps(Items ?? [], parse), nodeClock);
 			return { ...reply, value: applyDelta(cacheKey, cached, { version, base, items, removed: Removed ?? [] }) };
 		} catch (error) {
+			// "rpc: can't find" begins the error for an RPC method that the server does not have.
 			if (errorCode(error) !== "RPC_FAILED" || !errorMessage(error).startsWith("rpc: can't find")) throw error;
 			return fallback(options);
 		}
 	};
 }
 
+/** Returns the RPC methods that receive the calls of `summariesClient` on a server. */
 export function summariesServed(internal: InternalEndpoints): ServedMethod[] {
 	return [
 		serveSummaries(methods.serviceSummaries, internal.serviceSummaries, serviceName),

@@ -6,11 +6,14 @@ import { methods } from "../../wire/methods.ts";
 import type { ServedMethod } from "../../wire/rpc.ts";
 import { type Caller, sendRead, servedRead } from "../caller.ts";
 
-// Newer agents may send additional fields.
+// The timeline lists the recent changes in a datacenter. Queries and their results travel as JSON strings, which the
+// decoders below validate.
+
+// Unknown fields are ignored, because newer agents may send additional ones.
 const lenient = { ignoreUnknown: true };
 const position = objectOf({ index: number, order: number }, lenient);
 
-const question = objectOf(
+const queryDecoder = objectOf(
 	{
 		sinceMs: number,
 		service: text,
@@ -51,17 +54,19 @@ const change = objectOf(
 
 const page = objectOf({ sinceMs: number, changes: listOf(change), next: text }, lenient);
 
+/** Returns timeline endpoints that send each call to a server. */
 export function timelineClient(caller: Caller): TimelineEndpoints {
 	return {
 		changes: (question, options) =>
 			sendRead(caller, methods.timeline, {
 				fields: { Question: JSON.stringify(question) },
 				options,
-				take: ({ Answer }) => parseReply(Answer),
+				extract: ({ Answer }) => parseReply(Answer),
 			}),
 	};
 }
 
+/** Returns the RPC method that receives the calls of `timelineClient` on a server. */
 export function timelineServed({ timeline }: Endpoints): ServedMethod[] {
 	if (timeline === undefined) return [];
 	return [
@@ -75,7 +80,7 @@ export function timelineServed({ timeline }: Endpoints): ServedMethod[] {
 
 /** Fails with `JSON_INVALID` or `JSON_FIELD_INVALID`. */
 function parseQuestion(json: string): TimelineQuery {
-	const { limit, before, ...filters } = decodeBody(json, question);
+	const { limit, before, ...filters } = decodeBody(json, queryDecoder);
 	if (limit === undefined) throw missingField("limit");
 	if (before === undefined) return { ...filters, limit };
 
@@ -88,7 +93,8 @@ function parseQuestion(json: string): TimelineQuery {
 function parseReply(json: string): TimelineRecord {
 	const value = bodyValue(json);
 	if (page(value, "").changes === undefined) throw missingField("changes");
-	// The decoder drops null members, but a change needs them: null means that the value is unknown.
+	// Return the parsed JSON rather than the decoder's output, because the decoder drops null members. In a change, null
+	// means that the value is unknown.
 	return plainData(value) as unknown as TimelineRecord;
 }
 

@@ -18,6 +18,10 @@ import { type Caller, sendRawRead, sendWrite, toQueryMeta, toReadOptions, toWrit
 const nanosecondsPerMs = 1e6;
 const noBytes = new Uint8Array();
 
+/**
+ * Returns the transaction endpoint, which sends each transaction to a server: as a read if no operation writes, and as
+ * a write otherwise.
+ */
 export function txnClient(caller: Caller): TxnEndpoints {
 	return {
 		async run(operations, options): Promise<TxnResponse> {
@@ -39,6 +43,7 @@ export function txnClient(caller: Caller): TxnEndpoints {
 	};
 }
 
+/** Returns the RPC methods that receive the calls of `txnClient` on a server. */
 export function txnServed({ txn }: Endpoints): ServedMethod[] {
 	if (txn === undefined) return [];
 
@@ -58,6 +63,7 @@ export function txnServed({ txn }: Endpoints): ServedMethod[] {
 	];
 }
 
+/** An operation with every field nil. The one field that is then set determines the kind of operation. */
 const noOperation: WireTxnOperation = {
 	KV: null,
 	Intention: null,
@@ -102,7 +108,7 @@ function operationFromWire(operation: WireTxnOperation): TxnOperation {
 
 	if (KV !== null) {
 		const { key, value, flags, modifyIndex: index, session = "" } = KV.DirEnt;
-		// Copies the value, because the state keeps it and it is a view into the connection's buffer.
+		// The value is a view into the connection's buffer, so copy it before the state store keeps it.
 		return { kind: "kv", verb: KV.Verb, key, value: (value ?? noBytes).slice(), flags, index, session };
 	}
 
@@ -152,8 +158,8 @@ function outcomeFromWire({ Results, Errors }: WireOutcome): TxnOutcome {
 const noResult: WireTxnResult = { KV: null, Node: null, Service: null, Check: null };
 
 /**
- * Sends nil as a key's value unless the operation was a read. If a read finds an empty value, that is sent as empty,
- * not as nil.
+ * Converts the result of one operation to its message. A key's value is sent only if the operation read it; otherwise
+ * it is nil. An empty value that was read stays empty, so that the receiver can tell the two cases apart.
  */
 function wireResult(result: TxnResult): WireTxnResult {
 	switch (result.kind) {
@@ -168,7 +174,10 @@ function wireResult(result: TxnResult): WireTxnResult {
 	}
 }
 
-/** Leaves the node name of a service empty, because the struct does not include it and the API does not show it. */
+/**
+ * Converts a message to a list with its result, or to an empty list if no field is set. A service's node name is left
+ * empty, because the message does not include it and the API does not show it.
+ */
 function resultFromWire({ KV, Node, Service, Check }: WireTxnResult): TxnResult[] {
 	if (KV !== null) return [{ kind: "kv", record: toKvRecord(KV), withValue: KV.value !== null }];
 	if (Node !== null) return [{ kind: "node", record: Node }];

@@ -7,8 +7,9 @@ export const autoEncryptOff = "AutoEncrypt.AllowTLS must be enabled in order to 
 const meshUnsupported = "disco has no service mesh, config entries or peering";
 
 /**
- * The methods that Consul's clients may call but disco does not implement, with the error text for each. If the feature
- * can be disabled in Consul, the text is the one that Consul sends in that case.
+ * The methods that Consul's clients may call but disco rejects. Each entry has an RPC service, its space-separated
+ * methods, and their error text. If the feature can be disabled in Consul, the text is the one that Consul sends in
+ * that case. `createServedMethods` overrides the ACL and `AutoEncrypt` entries when those features are available.
  */
 const unsupported: readonly (readonly [service: string, methods: string, text: string])[] = [
 	[

@@ -93,7 +93,10 @@ export async function startPair(options: Parameters<typeof startServer>[0] = {})
 	};
 }
 
-/** Advances the clock step by step until the promise settles. Throws after `limitMs`. */
+/**
+ * Advances the clock step by step until the promise settles, and returns its value. Throws if it is still pending after
+ * `limitMs`.
+ */
 export async function during<Value>(
 	clock: FakeClock,
 	promise: Promise<Value>,

@@ -14,23 +14,30 @@ interface Event {
 	readonly EventBatch?: { readonly Events: readonly { readonly ServiceHealth: Update }[] };
 }
 
+/** A subscriber's copy of a service's instances, keyed by `node/serviceID`. */
 export type View = ReadonlyMap<string, unknown>;
 
-/** Builds a view from events, as Consul's clients do. */
+/** A test double that builds a view from subscription events, as Consul's clients do. */
 export class Subscriber {
 	/** The index of the view; 0 while the first view or a new one is being built. */
 	index = 0;
 	view: View = new Map();
-	/** Every view so far, in order. `kinds` records the kind of every event. */
+	/** Every complete view so far, in order. */
 	readonly told: { readonly index: number; readonly view: View }[] = [];
+	/** The kind of every event so far: `new-snapshot`, `part` (of a snapshot), `end-of-snapshot` or `change`. */
 	readonly kinds: string[] = [];
+	/** The view that is being built while a snapshot arrives. */
 	#snapshot: Map<string, unknown> | undefined;
 
-	/** `resumes` means that the subscription continues from this subscriber's index. */
+	/**
+	 * Prepares for a new subscription. If `resumes` is true, it continues from this subscriber's index, so no snapshot is
+	 * expected.
+	 */
 	begin(resumes: boolean): void {
 		this.#snapshot = resumes ? undefined : new Map();
 	}
 
+	/** Applies one encoded event. */
 	take(encoded: Uint8Array): void {
 		const event = decodeEvent(encoded) as unknown as Event;
 		if (event.NewSnapshotToFollow === true) {
