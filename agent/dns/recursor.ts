@@ -11,6 +11,7 @@ import { type DnsRecord, isEncodableName, recordType, responseCode } from "./rec
 
 export type Transport = "udp" | "tcp";
 
+/** A client for the recursors: the upstream DNS servers that resolve names outside of the agent's own domains. */
 interface Recursor {
 	/**
 	 * Forwards a client's question over the transport on which it arrived. Returns the reply as received, but with the
@@ -41,6 +42,7 @@ export function createRecursor(deps: {
 }): Recursor {
 	let attempts = 0;
 
+	/** Sends the packet to one recursor. Returns undefined if that fails, or if too many requests are in flight. */
 	async function attempt(server: Address, packet: Buffer, transport: Transport): Promise<Buffer | undefined> {
 		if (attempts >= attemptsMax) return undefined;
 		attempts++;
@@ -60,6 +62,7 @@ export function createRecursor(deps: {
 		}
 	}
 
+	/** Tries the recursors one after another, and returns the first definitive reply. */
 	async function firstReply(packet: Buffer, transport: Transport): Promise<Buffer | undefined> {
 		const { recursors, recursorStrategy } = deps.options();
 		const order = recursorStrategy === "random" ? shuffle(recursors, deps.random) : recursors;
@@ -81,6 +84,7 @@ export function createRecursor(deps: {
 
 			const question = addressQuestion(name);
 			const reply = await firstReply(question, "udp");
+			// A truncated UDP reply may be missing records, so repeat the question over TCP.
 			const whole = reply !== undefined && isTruncated(reply) ? await firstReply(question, "tcp") : reply;
 			return whole === undefined ? [] : readRecords(whole);
 		},
@@ -96,6 +100,7 @@ function isFinal(reply: Buffer): boolean {
 	return code === responseCode.NOERROR || code === responseCode.NXDOMAIN;
 }
 
+/** Returns whether the TC (truncated) flag is set in the reply's header. */
 function isTruncated(reply: Buffer): boolean {
 	return (reply.readUInt16BE(2) & 0x0200) !== 0;
 }
@@ -103,7 +108,9 @@ function isTruncated(reply: Buffer): boolean {
 /** Builds a question for A records, with recursion desired. The ID is filled in for each attempt. */
 function addressQuestion(name: string): Buffer {
 	const labels = name.split(".").flatMap((label) => [Buffer.from([Buffer.byteLength(label)]), Buffer.from(label)]);
+	// ID 0, the RD (recursion desired) flag, one question, and no records.
 	const header = Buffer.from([0, 0, 0x01, 0, 0, 1, 0, 0, 0, 0, 0, 0]);
+	// A zero byte ends the name. The type (A) and the class (IN) follow, with two bytes each.
 	return Buffer.concat([header, ...labels, Buffer.from([0, 0, recordType.A, 0, 1])]);
 }
 
@@ -134,21 +141,26 @@ function withoutRootDot(name: string): string {
  * Returns whether the reply matches the question: it has the same ID and question section, and the response bit is set.
  */
 function answersQuestion(reply: Buffer, sent: Buffer): boolean {
-	if (reply.length < headerBytes || (reply.readUInt16BE(2) & 0x8000) === 0) return false;
+	const isResponse = reply.length >= headerBytes && (reply.readUInt16BE(2) & 0x8000) !== 0;
+	if (!isResponse) return false;
 	if (reply.readUInt16BE(0) !== sent.readUInt16BE(0)) return false;
 
+	// A server that cannot parse the question may omit it, so accept a reply without a question if it reports a failure.
+	const questionCount = reply.readUInt16BE(4);
+	if (questionCount === 0) return !isFinal(reply);
+
 	const end = questionEnd(sent);
-	// A server that cannot read the question may leave it out of its reply.
-	if (reply.readUInt16BE(4) === 0) return !isFinal(reply);
 	if (reply.length < end) return false;
-	return (
-		reply.toString("latin1", headerBytes, end).toLowerCase() === sent.toString("latin1", headerBytes, end).toLowerCase()
-	);
+	const echoedQuestion = reply.toString("latin1", headerBytes, end);
+	const sentQuestion = sent.toString("latin1", headerBytes, end);
+	return echoedQuestion.toLowerCase() === sentQuestion.toLowerCase();
 }
 
+/** Returns the offset just after the packet's question. */
 function questionEnd(packet: Buffer): number {
 	let at = headerBytes;
 	for (let length = packet[at] ?? 0; length !== 0; length = packet[at] ?? 0) at += 1 + length;
+	// Skip the zero byte that ends the name, and the two bytes each of the type and the class.
 	return at + 5;
 }
 
@@ -185,6 +197,7 @@ const exchangeUdp: Exchange = (server, sent, timeoutMs, clock) =>
 		});
 	});
 
+/** Sends a question over a new TCP connection. Each message is prefixed with its length in two bytes. */
 const exchangeTcp: Exchange = (server, sent, timeoutMs, clock) =>
 	new Promise((resolve, reject) => {
 		const socket = connect(server.port, server.host);

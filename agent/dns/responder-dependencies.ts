@@ -23,5 +23,6 @@ export interface ResponderDependencies {
 	readonly compat?: boolean;
 	/** Records which clients look up which names. */
 	readonly consumers?: ConsumerLog;
+	/** Called for each instance or node that has to be left out of an answer, with the reason. */
 	readonly onLeftOut?: ReportLeftOut;
 }

@@ -22,9 +22,12 @@ export type Responder = (packet: Buffer, transport: Transport, client?: string) 
 /** Minimum time between two log lines about the same kind of failure. Failures in between are only counted. */
 const failureLogIntervalMs = 10_000;
 
+/** The `subnetIsGlobal` argument of `ednsField` for answers that do not depend on the client's subnet (RFC 7871). */
+const validForAllSubnets = true;
+
 /**
- * Returns a responder that uses the fast path if possible, and the general path otherwise. Both produce the same
- * answers.
+ * Returns a responder that tries the fast path (`fast-path.ts`) first, and falls back to the general path for questions
+ * that the fast path cannot answer. Both produce the same answers.
  */
 export function createResponder(baseDeps: ResponderDependencies): Responder {
 	const deps = { onLeftOut: createLeftOutLog(baseDeps.logger), ...baseDeps };
@@ -36,7 +39,7 @@ export function createResponder(baseDeps: ResponderDependencies): Responder {
 			const reply = fastPath(packet, transport, client);
 			if (reply !== undefined) return reply;
 		} catch {
-			// The general path reports the error.
+			// Fall through: if the error occurs on the general path as well, it is logged there.
 		}
 		return generalPath(packet, transport, client);
 	};
@@ -61,7 +64,8 @@ export function createGeneralResponder(deps: ResponderDependencies): Responder {
 
 		if (isReverseName(query.question.name)) {
 			const found = await answerReverse(query, context);
-			// Like Consul, skip the size check for reverse answers, which have only one record.
+			// Like Consul, skip the size check for reverse answers, which have only one record. Unknown addresses are
+			// forwarded to the recursors below.
 			if (found !== undefined) return encodeResponse(found, !options.disableCompression);
 		} else if (options.recursors.length === 0) {
 			// The name is outside our domains and there are no recursors, so refuse the question. The refusal has no EDNS.
@@ -74,7 +78,7 @@ export function createGeneralResponder(deps: ResponderDependencies): Responder {
 		const failed = {
 			...emptyResponse(query, responseCode.SERVFAIL),
 			recursionAvailable: true,
-			...ednsField(query, true),
+			...ednsField(query, validForAllSubnets),
 		};
 		return encodeResponse(failed, !options.disableCompression);
 	}
@@ -98,6 +102,7 @@ export function createGeneralResponder(deps: ResponderDependencies): Responder {
 		};
 	}
 
+	/** Answers a question about a name in one of the agent's own domains. */
 	async function answerZone(query: QueryMessage, zone: ZoneName, context: LookupContext): Promise<ResponseMessage> {
 		const { options } = context;
 		const base = {
@@ -110,22 +115,28 @@ export function createGeneralResponder(deps: ResponderDependencies): Responder {
 			case recordType.SOA: {
 				const { records, glue } = await nameservers(zone, context);
 				const answers = [soaRecordFor(query, context)];
-				return { ...base, answers, authority: records, additional: glue, ...ednsField(query, true) };
+				return { ...base, answers, authority: records, additional: glue, ...ednsField(query, validForAllSubnets) };
 			}
 			case recordType.NS: {
 				const { records, glue } = await nameservers(zone, context);
-				return { ...base, answers: records, additional: glue, ...ednsField(query, true) };
+				return { ...base, answers: records, additional: glue, ...ednsField(query, validForAllSubnets) };
 			}
 			case recordType.AXFR:
-				return { ...base, code: responseCode.NOTIMP, ...ednsField(query, true) };
+				return { ...base, code: responseCode.NOTIMP, ...ednsField(query, validForAllSubnets) };
 			default: {
 				const { name, type } = query.question;
 				const found = await lookUp(name, zone, type, context);
 				const { kind, answers, additional } = found;
 				if (kind === "failed") logFailure(name, found.reason);
 
-				const authority = kind === "no-name" || kind === "no-data" ? [soaRecordFor(query, context)] : [];
-				const code = kind === "no-name" ? responseCode.NXDOMAIN : kind === "failed" ? responseCode.SERVFAIL : base.code;
+				// Negative answers include the SOA record, which tells resolvers how long they may cache them (RFC 2308).
+				const isNegative = kind === "no-name" || kind === "no-data";
+				const authority = isNegative ? [soaRecordFor(query, context)] : [];
+
+				let code = base.code;
+				if (kind === "no-name") code = responseCode.NXDOMAIN;
+				else if (kind === "failed") code = responseCode.SERVFAIL;
+
 				return {
 					...base,
 					code,
@@ -138,6 +149,7 @@ export function createGeneralResponder(deps: ResponderDependencies): Responder {
 		}
 	}
 
+	/** Looks up the zone's name servers. If that fails, logs the error and returns no records. */
 	async function nameservers(zone: ZoneName, context: LookupContext): Promise<Nameservers> {
 		try {
 			return await lookUpNameservers(zone, context);
@@ -149,8 +161,8 @@ export function createGeneralResponder(deps: ResponderDependencies): Responder {
 
 	function soaRecordFor({ question }: QueryMessage, { options, domains }: LookupContext): DnsRecord {
 		const [domain = "", altDomain = ""] = domains;
-		// Like Consul (measured), use the alternative domain's SOA record only for names below that domain, and only if the
-		// question spells the domain in lower case.
+		// Use the alternative domain's SOA record only for names below that domain, and only if the question spells the
+		// domain in lower case. Consul was observed to do the same.
 		const isAlt = altDomain !== "" && question.name.endsWith(`.${altDomain}`);
 		return soaRecord(isAlt ? altDomain : domain, options.soa, deps.clock.nowMs());
 	}
@@ -174,7 +186,7 @@ export function createGeneralResponder(deps: ResponderDependencies): Responder {
 			recursionAvailable: hasRecursors(context.options),
 			answers: [{ owner: name, ttlSeconds: 0, data: { kind: "PTR", target } }],
 			authority: type === recordType.SOA ? [soa] : [],
-			...ednsField(query, true),
+			...ednsField(query, validForAllSubnets),
 		};
 	}
 
@@ -198,6 +210,10 @@ export function createGeneralResponder(deps: ResponderDependencies): Responder {
 	};
 }
 
+/**
+ * Returns a function that logs `message` at most once per `failureLogIntervalMs`. The `unlogged` field of each line
+ * counts the failures that were suppressed since the previous line.
+ */
 function createThrottledLog(
 	{ clock, logger }: ResponderDependencies,
 	level: "warn" | "error",
@@ -235,7 +251,10 @@ function emptyResponse(query: QueryMessage, code: number): ResponseMessage {
 	};
 }
 
-/** Returns the EDNS field of an answer. It is present only if the question used EDNS, and has the same UDP size. */
+/**
+ * Returns the response's `edns` field, to be spread into the response. It is present only if the question used EDNS,
+ * and echoes the question's UDP size.
+ */
 function ednsField(query: QueryMessage, subnetIsGlobal: boolean, isStale = false): Pick<ResponseMessage, "edns"> {
 	return query.edns === undefined ? {} : { edns: { ...query.edns, subnetIsGlobal, isStale } };
 }

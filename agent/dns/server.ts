@@ -18,7 +18,7 @@ export interface DnsServerDependencies extends ResponderDependencies {
 	readonly listen: readonly Address[];
 	/** Decides which clients may query the server; the others get no response. By default, all may. */
 	readonly admits?: (client: string) => boolean;
-	/** Decides when questions over TCP are answered. Without it, they are answered immediately. */
+	/** While the agent is busy, questions over TCP wait in this queue. Without it, they are answered immediately. */
 	readonly queue?: FairQueue;
 }
 
@@ -30,7 +30,7 @@ export interface DnsServer {
 	start(): Promise<void>;
 	/** Stops without waiting for pending questions, because clients retry. Idempotent. */
 	close(): Promise<void>;
-	/** The addresses it listens on, with the actual ports; empty before `start`. */
+	/** The addresses that the server listens on, with the actual ports; empty before `start`. */
 	readonly addresses: readonly Address[];
 	/** Looks up a name and returns the answer in human-readable form. */
 	readonly lookUp: ReadableLookup;
@@ -40,7 +40,7 @@ export interface DnsServer {
 	readonly droppedCount: () => number;
 }
 
-/** Number of attempts to find a port that is free for both transports. */
+/** Maximum number of attempts to find a port that is free for both TCP and UDP. */
 const freePortAttempts = 10;
 
 /** Returns the DNS server. It answers names in the domain from `endpoints` and forwards others to the recursors. */
@@ -83,7 +83,10 @@ interface Listener {
 	close(): Promise<void>;
 }
 
-/** Listens on the same port for TCP and UDP. For port 0, retries if the port that TCP was assigned is taken for UDP. */
+/**
+ * Listens on the same port for TCP and UDP. For port 0, the system picks a free TCP port; if that port is already in
+ * use for UDP, this tries again with a new one.
+ */
 async function listen(requested: Address, respond: ClientResponder, deps: DnsServerDependencies): Promise<Listener> {
 	for (let attempt = 1; ; attempt++) {
 		const tcp = createTcpService(respond, deps.clock, deps.queue);

@@ -5,11 +5,14 @@ import type { GuardedEndpoints, ReadOptions, Result } from "../endpoints/index.t
 
 /** Maximum number of cached answers. The oldest is removed first. */
 const answersMax = 10_000;
-/** Errors that prove that the servers were reached. They are passed on instead of triggering a stale answer. */
+/** Errors that prove that the servers were reached. They are rethrown instead of triggering a stale answer. */
 const definitiveErrorCodes: ReadonlySet<string> = new Set(["DATACENTER_UNKNOWN", "PERMISSION_DENIED", "ACL_NOT_FOUND"]);
 /** How long to wait for a fresh answer before sending a stale one (RFC 8767, section 5: the client response timer). */
 const freshAnswerWaitMs = 1800;
-/** The shorter wait that applies while lookups are failing. It is long enough to notice that the servers are back. */
+/**
+ * Replaces `freshAnswerWaitMs` while lookups are failing, so that clients get their stale answers quickly. It is still
+ * long enough for a fresh answer once the servers are back.
+ */
 const waitWhileFailingMs = 100;
 
 export interface StaleAnswers {
@@ -54,6 +57,7 @@ export function withStaleAnswers(
 		};
 		if (cached === undefined || nowMs - cached.foundMs > maxAgeMs) return refresh();
 
+		// While lookups are failing, all questions share one lookup, so that requests to the servers do not pile up.
 		let lookup: Promise<Result<unknown>>;
 		if (cached.isFailing) {
 			cached.pending ??= refresh().finally(() => {
@@ -71,6 +75,7 @@ export function withStaleAnswers(
 			if (code !== undefined && definitiveErrorCodes.has(code)) throw error;
 		}
 
+		// The lookup failed or timed out, so fall back to the cached answer.
 		cached.isFailing = true;
 		staleCount++;
 		return { ...(cached.answer as Result<Value>), knownLeader: false };
@@ -85,6 +90,13 @@ export function withStaleAnswers(
 	}
 
 	const { catalog, health } = endpoints;
+
+	const lookUpByAddress = (address: string, read: ReadOptions) =>
+		lookUpOrStale(
+			cacheKey("address", address, read),
+			() => health.byAddress?.(address, read) ?? Promise.reject(new Error("health.byAddress is not available")),
+		);
+
 	return {
 		count: () => staleCount,
 		endpoints: {
@@ -96,20 +108,12 @@ export function withStaleAnswers(
 			},
 			health: {
 				...health,
-				service: (name, read) =>
-					lookUpOrStale(cacheKey("service", `${name} ${(read.tags ?? []).join(" ")}`, read), () =>
-						health.service(name, read),
-					),
-				...(health.byAddress === undefined
-					? {}
-					: {
-							byAddress: (address: string, read: ReadOptions) =>
-								lookUpOrStale(
-									cacheKey("address", address, read),
-									() =>
-										health.byAddress?.(address, read) ?? Promise.reject(new Error("health.byAddress is not available")),
-								),
-						}),
+				service: (name, read) => {
+					const nameAndTags = `${name} ${(read.tags ?? []).join(" ")}`;
+					return lookUpOrStale(cacheKey("service", nameAndTags, read), () => health.service(name, read));
+				},
+				// This method is optional, so wrap it only if the endpoints have it.
+				...(health.byAddress === undefined ? {} : { byAddress: lookUpByAddress }),
 			},
 		},
 	};

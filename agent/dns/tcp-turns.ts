@@ -2,19 +2,27 @@ import type { Clock } from "../../lib/env/index.ts";
 import type { FairQueue, QueuedRequest } from "../util/fair-queue/index.ts";
 
 /**
- * Number of questions that one connection may have answered before other clients get their turn, while the agent is
- * busy.
+ * Number of questions that a connection may have answered each time the queue lets it run. After that, it must queue
+ * again if the agent is still busy.
  */
 const questionsPerTurn = 8;
 /**
- * How long a connection waits before it retries after the queue rejected it. Its client only notices slower answers.
+ * How long a connection waits before it tries again after the queue has rejected it. Its questions are not dropped, so
+ * the client only sees slower answers.
  */
 const retryDelayMs = 500;
 
-/** Decides when the next question on a TCP connection may be answered. */
+/**
+ * Decides when the next question on a TCP connection may be answered. While the agent is busy, the connection waits in
+ * the agent's `FairQueue` as a single request, so that one client that sends many questions cannot starve the others.
+ * The queue calls `run` or `refuse`.
+ */
 export class TcpTurns implements QueuedRequest {
 	readonly client: string;
-	/** An estimate for the questions that have arrived and are waiting. No more are read in the meantime. */
+	/**
+	 * The estimated memory used by the connection's waiting questions. It does not grow, because the socket is not read
+	 * while they wait.
+	 */
 	readonly sizeBytes = 4 * 1024;
 	readonly isVital = false;
 	ranMs = Number.NEGATIVE_INFINITY;
@@ -23,10 +31,10 @@ export class TcpTurns implements QueuedRequest {
 	readonly #onTurn: () => void;
 	/** Number of questions that may be answered without consulting the queue. */
 	#allowed = 0;
-	/** Whether the connection is waiting for its turn. */
+	/** Whether the connection is waiting in the queue, or waiting to try again after a rejection. */
 	isWaiting = false;
 
-	/** After `next` has returned false, `onTurn` is called when it is worth trying again. */
+	/** After `tryAcquire` has returned false, `onReady` is called when it is worth calling it again. */
 	constructor(
 		client: string,
 		deps: { readonly queue?: FairQueue | undefined; readonly clock: Clock },
@@ -38,7 +46,7 @@ export class TcpTurns implements QueuedRequest {
 		this.#onTurn = onTurn;
 	}
 
-	/** Returns whether to answer a question now. */
+	/** Returns whether one question may be answered now. If not, the connection is queued. */
 	next(): boolean {
 		if (this.isWaiting) return false;
 		if (this.#allowed > 0) {

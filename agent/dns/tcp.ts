@@ -18,6 +18,7 @@ const unsentBytesMax = 256 * 1024;
  * disconnects idle clients, clients that trickle bytes, and clients that do not read.
  */
 const idleTimeoutMs = 8000;
+/** Size of the length prefix of each message. */
 const lengthBytes = 2;
 
 export interface TcpService {
@@ -65,8 +66,9 @@ function serve(
 	const resetIdleTimer = () => {
 		timer?.cancel();
 		timer = clock.after(idleTimeoutMs, () => {
-			// Keep the connection if the client is only waiting for our answers.
-			if ((pendingCount > 0 || turns.isWaiting) && socket.writableLength === 0) resetIdleTimer();
+			// Keep the connection if the delay is ours: answers are still due, and the client has read all earlier ones.
+			const areAnswersDue = pendingCount > 0 || turns.isWaiting;
+			if (areAnswersDue && socket.writableLength === 0) resetIdleTimer();
 			else socket.destroy();
 		});
 	};
@@ -97,6 +99,7 @@ function serve(
 			if (socket.destroyed) return;
 		}
 
+		// If a complete question is still buffered, a limit stopped the loop above, so stop reading until it is handled.
 		const mayRead = nextMessage(received) === undefined;
 		if (mayRead) socket.resume();
 		else socket.pause();

@@ -3,15 +3,18 @@ import { type DnsRecord, recordType } from "./records.ts";
 
 /** Maximum size of a UDP answer without EDNS (RFC 1035 section 4.2.1). */
 const plainUdpBytesMax = 512;
-/** Consul subtracts the UDP header from the size that the client offers. */
+/** Consul subtracts the size of the UDP header from the maximum size that the client advertises. */
 const udpHeaderBytes = 8;
 /** Upper limit for `udp_answer_limit`. */
 const plainUdpAnswersMax = 8;
 /** Largest UDP payload that leaves room for IP options. Larger EDNS sizes are reduced to it. */
 const datagramBytesMax = 65_467;
-/** TCP messages stay below the maximum by the size of the DNS header. */
+/** Maximum size of a TCP answer: the protocol's limit of 65,535 bytes, minus the size of the DNS header. */
 const tcpBytesMax = 65_523;
-/** Maximum number of answers. The rest are dropped before the size is checked. */
+/**
+ * Maximum number of answer records, by transport and by whether the question is for SRV records. The rest are dropped
+ * before the size is checked.
+ */
 const answersMax = { udp: 2048, udpSrv: 640, tcp: 4096, tcpSrv: 1024 } as const;
 
 interface FitOptions {
@@ -21,12 +24,12 @@ interface FitOptions {
 }
 
 /**
- * Truncates an answer to the size that the transport and the client accept. Over UDP without EDNS, at most
- * `udpAnswerLimit` answers remain. If the message is too large, the authority section is removed first, then answers
- * from the end; at least one answer remains.
+ * Truncates a response to the size that the transport and the client accept. Over UDP without EDNS, at most
+ * `udpAnswerLimit` answer records remain. If the message is too large, the authority section is removed first, then
+ * answer records from the end; at least one remains.
  *
- * A truncated message keeps only the additional records that belong to its answers, and loses its OPT record, as in
- * recordings of Consul. `truncated` in the result says whether answers were removed.
+ * A truncated message keeps only the additional records that belong to its remaining answers. It also loses its OPT
+ * (EDNS) record, as Consul's responses do. `truncated` in the result says whether answers were removed.
  */
 export function fitResponse(response: ResponseMessage, options: FitOptions): ResponseMessage {
 	const { transport, compress } = options;
@@ -46,12 +49,11 @@ export function fitResponse(response: ResponseMessage, options: FitOptions): Res
 	return { ...fitted, truncated: fitted.answers.length < originalCount };
 }
 
-/**
- * A message of up to `plainMax` bytes is not truncated. When a larger one is truncated by binary search, the search
- * aims for `searchMax` bytes.
- */
+/** The size limits for one client. There are two byte limits because Consul uses two, and we truncate as it does. */
 interface SizeLimits {
+	/** A message of up to this size is not truncated. */
 	readonly plainMax: number;
+	/** The size that the binary search aims for when it truncates a much larger message. */
 	readonly searchMax: number;
 	/** Whether the client uses UDP and accepts at most 512 bytes. In that case, the number of answers is limited too. */
 	readonly isPlain: boolean;
@@ -81,8 +83,8 @@ export function answersMaxFor(transport: "udp" | "tcp", isSrv: boolean): number 
 export const stepwiseBytesMax = 100;
 
 /**
- * Truncates the message in the same steps as Consul. An answer is removed even if dropping unneeded additional records
- * would be enough, because those are only examined afterwards.
+ * Removes answers until the message fits, in the same steps as Consul. As in Consul, unneeded additional records are
+ * dropped only after an answer has been removed, so an answer is lost even if dropping them would have been enough.
  */
 function fitBytes(response: ResponseMessage, limits: SizeLimits, compress: boolean): ResponseMessage {
 	let fitted = response;
@@ -112,7 +114,7 @@ function searchFittingCount(response: ResponseMessage, bytesMax: number, compres
 	return low;
 }
 
-/** Size of a record's fixed fields with a pointer as owner. */
+/** The smallest possible size of a record: its fixed fields, plus a compression pointer as its owner name. */
 const smallestRecordBytes = 12;
 
 /** Returns a cheap upper bound on the number of answers that fit, so that a huge message is not encoded many times. */
@@ -126,7 +128,10 @@ function fittingCountBound(response: ResponseMessage, bytesMax: number, compress
 	return firstOverLimit < 0 ? response.answers.length : Math.max(1, firstOverLimit);
 }
 
-/** Keeps the first `count` answers, and either all additional records or only those that belong to the answers. */
+/**
+ * Keeps the first `count` answers. With `all`, every additional record is kept. With `matching`, only the additional
+ * records that belong to the remaining answers are kept, and the EDNS record is dropped.
+ */
 function keepAnswers(response: ResponseMessage, count: number, additional: "all" | "matching"): ResponseMessage {
 	if (response.answers.length <= count && additional === "all") return response;
 	const answers = response.answers.slice(0, count);

@@ -13,14 +13,17 @@ const receiveBufferBytes = 4 * 1024 * 1024;
  */
 const waitingQuestionsMax = 8192;
 
-/** Returns a socket, not yet bound, that answers every packet with `respond`. */
+/**
+ * Returns a socket, not yet bound, that answers packets with `respond`. Packets from clients for which `admits` returns
+ * false are ignored.
+ */
 export function createUdpSocket(host: string, respond: ClientResponder, admits?: (client: string) => boolean): Socket {
 	const isIpv6 = host.includes(":");
 	const socket = createSocket({
 		type: isIpv6 ? "udp6" : "udp4",
 		recvBufferSize: receiveBufferBytes,
-		// Skip Node's name lookup, because answers always go to IP addresses. Even for those, it takes a tenth of the time
-		// per answer.
+		// Skip Node's name lookup, because answers always go to IP addresses. Even for an IP address, the lookup accounts
+		// for a tenth of the time spent on each answer.
 		lookup: (address, _options, callback) => callback(null, address, isIpv6 ? 6 : 4),
 	});
 

@@ -65,11 +65,11 @@ export interface AclTokenInput
 	readonly secretId: string;
 	readonly policies: readonly AclReference[];
 	readonly roles: readonly AclReference[];
-	/** The token's current auth method, if any. Only logins create tokens that have one. */
+	/** The auth method that the token already has, if any. Only tokens that were created by a login have one. */
 	readonly authMethod?: string;
 	/**
-	 * A new token's expiry, as either a duration or (`expiresMs`) a point in time. Both are undefined if it never
-	 * expires.
+	 * A new token's expiry, as either a duration (`expiresAfterMs`) or a point in time (`expiresMs`). Both are undefined
+	 * if the token never expires.
 	 */
 	readonly expiresAfterMs?: number;
 	readonly expiresMs?: number;
@@ -121,7 +121,9 @@ export interface AclEndpoints {
 	deletePolicy(id: string, options: WriteOptions): Promise<void>;
 
 	role(reference: AclReference, options: ReadOptions): Promise<Result<AclRole | undefined>>;
-	/** Ordered by name. `policy` is the ID of a policy that the roles must have. */
+	/**
+	 * Returns the roles, ordered by name. With `policy` (an ID), returns only the roles that are linked to that policy.
+	 */
 	roles(filter: { readonly policy?: string }, options: ReadOptions): Promise<Result<readonly AclRole[]>>;
 	setRole(role: AclRoleInput, options: WriteOptions): Promise<AclRole>;
 	deleteRole(id: string, options: WriteOptions): Promise<void>;
@@ -132,7 +134,7 @@ export interface AclEndpoints {
 	/** Returns a token with its policies and roles. Without an accessor ID, returns the caller's own token. */
 	expandedToken(accessorId: string | undefined, options: ReadOptions): Promise<Result<AclExpandedToken | undefined>>;
 	tokens(filter: AclTokenFilter, options: ReadOptions): Promise<Result<readonly AclToken[]>>;
-	/** `isNew` says whether the client asked for a new token; otherwise the accessor ID must exist. */
+	/** Creates a token if `isNew` is true. Otherwise, updates the token with the given accessor ID, which must exist. */
 	setToken(token: AclTokenInput, isNew: boolean, options: WriteOptions): Promise<AclToken>;
 	/** Creates a token with the same permissions. */
 	cloneToken(accessorId: string, description: string, options: WriteOptions): Promise<AclToken>;
@@ -149,7 +151,7 @@ export interface AclEndpoints {
 		filter: { readonly authMethod?: string },
 		options: ReadOptions,
 	): Promise<Result<readonly AclBindingRuleRecord[]>>;
-	/** `id` is empty for a new rule. */
+	/** Creates a rule if its `id` is empty, and updates the rule otherwise. */
 	setBindingRule(rule: AclBindingRuleContent, options: WriteOptions): Promise<AclBindingRuleRecord>;
 	deleteBindingRule(id: string, options: WriteOptions): Promise<void>;
 
@@ -169,8 +171,8 @@ export interface AclEndpoints {
 	logout(options: WriteOptions): Promise<void>;
 
 	/**
-	 * Records the operations that tokens performed at another agent and that only the default policy allowed, rather than
-	 * a rule.
+	 * Records operations that tokens performed at another agent, and that no rule allowed: they succeeded only because of
+	 * the default policy.
 	 */
 	reportUses(uses: readonly TokenUses[], options: WriteOptions): Promise<void>;
 	/**

@@ -16,7 +16,10 @@ export function policyMessage(policy: AclPolicyRecord): PolicyMessage {
 	return { ...policy, hash: policyHash(policy) };
 }
 
-/** Converts a role, like `policyMessage`. The `generated` links are appended without affecting the hash. */
+/**
+ * Converts a role to the form used in responses and in messages between agents. `generated` holds links to policies
+ * that are generated rather than stored, such as templated ones. They are appended without affecting the hash.
+ */
 export function roleMessage(role: AclRole, generated: readonly AclLink[] = []): RoleMessage {
 	const hash = roleHash({ ...role, policies: linkIds(role.policies) });
 	return { ...role, policies: nullIfEmpty([...role.policies, ...generated]), hash };
@@ -28,14 +31,14 @@ export function tokenMessage(token: AclToken, generated: readonly AclLink[] = []
 	return { ...token, policies: nullIfEmpty([...token.policies, ...generated]), roles: nullIfEmpty(token.roles), hash };
 }
 
-/** Returns the role that a client or another agent asks to store. */
+/** Converts a role that a client or another agent sent to the input of `setRole`. */
 export function requestedRole(message: RoleMessage): AclRoleInput {
 	return { ...recordContent(withoutHash(message)), policies: toReferences(message.policies) };
 }
 
 /**
- * Returns the token to store, like `requestedRole`. An absent `authMethod` stays absent, so that the stored value is
- * kept.
+ * Converts a token that a client or another agent sent to the input of `setToken`. Missing fields get their zero
+ * values, except for `authMethod`: it stays absent, so that the stored value is kept.
  */
 export function requestedToken(message: Partial<TokenMessage>): AclTokenInput {
 	const { authMethod: _, ...empty } = tokenMsgpack.zero;
@@ -44,7 +47,10 @@ export function requestedToken(message: Partial<TokenMessage>): AclTokenInput {
 	return expiresAfterMs === 0 ? input : { ...input, expiresAfterMs };
 }
 
-/** Prefers the ID to the name, because clients send both back, even after the name has changed. */
+/**
+ * Converts links to references. If a link has both an ID and a name, the ID is used, because clients send back the
+ * links that they read earlier, and the name may have changed since.
+ */
 function toReferences(links: LinksMessage): readonly AclReference[] {
 	return (links ?? []).map(({ id, name }) => (id === "" ? { name } : { id }));
 }

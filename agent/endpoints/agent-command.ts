@@ -6,11 +6,11 @@ export function formatActionCommand(
 	{ kind, serviceId, enable, reason }: AgentAction,
 ): string {
 	if (kind === "deregister") return `${program} services deregister ${formatFlag("id", serviceId)}`;
-	return [
-		`${program} maint ${enable ? "-enable" : "-disable"}`,
-		...(serviceId === "" ? [] : [formatFlag("service", serviceId)]),
-		...(enable && reason !== "" ? [formatFlag("reason", reason)] : []),
-	].join(" ");
+
+	const words = [`${program} maint ${enable ? "-enable" : "-disable"}`];
+	if (serviceId !== "") words.push(formatFlag("service", serviceId));
+	if (enable && reason !== "") words.push(formatFlag("reason", reason));
+	return words.join(" ");
 }
 
 /** Formats a flag and quotes its value for the shell if necessary, because IDs and reasons come from users. */

@@ -1,6 +1,7 @@
 /**
- * Signals, once, that no caller is waiting for the result any more. It implements only the part of AbortSignal that we
- * use, because there may be thousands of instances.
+ * A lightweight AbortController and AbortSignal in one object. It is aborted when no caller is waiting for a call's
+ * result any more. It implements only the part of the interface that we use, because there may be thousands of
+ * instances.
  */
 export class CallEnd {
 	#listeners: Set<() => void> | undefined;

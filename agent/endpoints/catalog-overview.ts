@@ -25,9 +25,10 @@ type Status = "passing" | "warning" | "critical";
 type Counts = { -readonly [Key in keyof HealthCount]: HealthCount[Key] };
 
 /**
- * Returns a function that counts as Consul does (measured): an instance's health depends only on its own checks, and a
- * node's health only on its node-level checks. Without checks, both are passing. The function caches its counts, and
- * examines only the nodes and services that have changed since the last call.
+ * Returns a function that computes the catalog overview, counting as Consul was observed to: an instance's health
+ * depends only on its own checks, and a node's health only on its node-level checks. An instance or node without checks
+ * is passing. The function caches its counts, and examines only the nodes and services that have changed since the last
+ * call.
  */
 export function createOverviewCounter(): (
 	services: readonly (readonly InstanceRecord[])[],
@@ -35,19 +36,23 @@ export function createOverviewCounter(): (
 ) => CatalogOverview {
 	let countedNodes: readonly NodeInfoRecord[] = [];
 	const allNodes = newCounts("");
-	const checks = new Map<string, Counts>();
+	const checkCountsByName = new Map<string, Counts>();
 	let last: { readonly services: unknown; readonly overview: CatalogOverview } | undefined;
 
+	/** Adds a node and its checks to the counts (`delta` 1), or removes them (`delta` -1). */
 	function countNode(node: NodeInfoRecord, delta: 1 | -1): void {
-		count(allNodes, worstStatus(node.checks.filter(({ serviceId }) => serviceId === "")), delta);
+		const nodeChecks = node.checks.filter(({ serviceId }) => serviceId === "");
+		count(allNodes, worstStatus(nodeChecks), delta);
+
 		for (const { name, status } of node.checks) {
-			const known = checks.get(name) ?? newCounts(name);
-			checks.set(name, known);
-			count(known, status, delta);
-			if (known.total === 0) checks.delete(name);
+			const counts = checkCountsByName.get(name) ?? newCounts(name);
+			checkCountsByName.set(name, counts);
+			count(counts, status, delta);
+			if (counts.total === 0) checkCountsByName.delete(name);
 		}
 	}
 
+	/** Compares the nodes with the previous list by position. An unchanged node is the same object, so it is skipped. */
 	function update(nodes: readonly NodeInfoRecord[]): void {
 		for (let at = 0; at < Math.max(countedNodes.length, nodes.length); at++) {
 			const before = countedNodes[at];
@@ -63,10 +68,13 @@ export function createOverviewCounter(): (
 		if (last?.services === services && countedNodes === nodes) return last.overview;
 
 		update(nodes);
+
+		// Copy the counts, because later calls modify them.
+		const checks = [...checkCountsByName.values()].map((counts) => ({ ...counts }));
 		const overview = {
 			nodes: nodes.length === 0 ? [] : [{ ...allNodes }],
 			services: services.map(countInstances),
-			checks: [...checks.values()].map((each) => ({ ...each })).sort((a, b) => compareUtf8(a.name, b.name)),
+			checks: checks.sort((a, b) => compareUtf8(a.name, b.name)),
 		};
 
 		last = { services, overview };
@@ -82,8 +90,8 @@ function countInstances(instances: readonly InstanceRecord[]): HealthCount {
 	if (known !== undefined) return known;
 
 	const counts = newCounts(instances[0]?.service.service ?? "");
-	for (const { checks } of instances) {
-		const own = checks.filter(({ serviceId }) => serviceId !== "");
+	for (const instance of instances) {
+		const own = instance.checks.filter(({ serviceId }) => serviceId !== "");
 		count(counts, worstStatus(own), 1);
 	}
 

@@ -13,32 +13,39 @@ import type {
 import type { ReadOptions, Result, WriteOptions } from "./options.ts";
 
 /**
- * The programs that depend on services, nodes and keys. The leader keeps them in memory only, and each agent reports
- * its own regularly.
+ * Tracks consumers: the programs that depend on services, nodes and keys. Each agent regularly reports its own
+ * consumers to the leader, which keeps them in memory only.
  */
 export interface ConsumerEndpoints {
 	/**
-	 * Replaces the clients and tools of one agent (`ConsumerReport` as JSON), or only its tools. Fails with
-	 * `CONSUMERS_TOO_MANY`.
+	 * Replaces what one agent has reported: its clients and tools, or only its tools. `encoded` is a `ConsumerReport` as
+	 * JSON. Fails with `CONSUMERS_TOO_MANY` if the leader has no room for the report.
 	 */
 	report(node: string, encoded: string, options: WriteOptions): Promise<void>;
 	/** Returns the consumers of a service, node or key, ordered by the time of their first request. */
 	list(subject: Use, options: ReadOptions): Promise<Result<readonly Consumer[]>>;
-	/** Returns the tools that have announced themselves at any agent, ordered by name and host. */
+	/**
+	 * Returns the tools (such as balancers and registrators) that have announced themselves to any agent, ordered by name
+	 * and host.
+	 */
 	tools(options: ReadOptions): Promise<Result<readonly Tool[]>>;
 	/** Returns traces of how the latest service changes propagated, newest first. */
 	traces(question: TraceQuestion, options: ReadOptions): Promise<Result<readonly Trace[]>>;
-	/** Asks all balancers for the requests that they have logged. Fails with `REQUEST_LOG_BUSY`. */
+	/**
+	 * Queries all balancers for the requests that they have logged. Fails with `REQUEST_LOG_BUSY` if too many queries are
+	 * in progress.
+	 */
 	requests(question: RequestLogQuestion, options: ReadOptions): Promise<Result<RequestLog>>;
-	/** Asks all balancers for the traffic of some routes. Fails with `REQUEST_LOG_BUSY`. */
+	/** Queries all balancers for the traffic of some routes. Fails with `REQUEST_LOG_BUSY`, like `requests`. */
 	traffic(question: TrafficQuestion, options: ReadOptions): Promise<Result<TrafficReport>>;
 	/**
-	 * Accepts a balancer's reply to `requests`, and waits for the next question for that balancer. Safe to retry. Fails
-	 * with `REQUEST_LOG_BUSY`.
+	 * A balancer's long poll: delivers its reply to the previous query (from `requests` or `traffic`), and waits for the
+	 * next query. Safe to retry. Fails with `REQUEST_LOG_BUSY` if there are too many balancers.
 	 */
 	balancerTurn(node: string, turn: BalancerTurn, options: ReadOptions): Promise<Result<BalancerQuestion | null>>;
 }
 
+/** Selects the changes that `traces` returns. */
 export interface TraceQuestion {
 	/** Selects the changes of one service. If absent, all services are included. */
 	readonly service?: string;

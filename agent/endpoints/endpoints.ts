@@ -42,19 +42,21 @@ import type { ServiceDigest } from "./summaries/index.ts";
 export type { EndSignal, ReadOptions, Result, WriteOptions };
 
 /**
- * The requests that the agent's front ends (`http`, `dns`, `local`) can send to the datacenter. One implementation
- * serves them from this server's state; another (`forward/`) forwards them to the leader or to another server. Any
- * method can fail with a `DiscoError` whose code is `NO_LEADER`, `DATACENTER_UNKNOWN`, `PERMISSION_DENIED`, or one that
- * the method's comment lists.
+ * The requests that the agent's front ends (`http`, `dns`, `local`) can send to the datacenter, grouped into families
+ * such as `catalog` and `kv`. One implementation serves them from this server's state; another (`agent/rpc/forward/`)
+ * forwards them to the leader or to another server. With ACLs on, a wrapper called the guard checks each request's
+ * token first.
+ *
+ * Any method can fail with a `DiscoError` whose code is `NO_LEADER`, `DATACENTER_UNKNOWN`, `PERMISSION_DENIED`, or one
+ * that the method's comment lists.
  */
 export interface Endpoints {
 	readonly catalog: CatalogEndpoints;
 	readonly health: HealthEndpoints;
 	readonly kv: KvEndpoints;
 	readonly status: StatusEndpoints;
-	/** Absent on an agent that does not know of any server. */
+	/** This family and the optional ones below it are absent on an agent that does not know of any server. */
 	readonly session?: SessionEndpoints;
-	/** The families below are also absent on an agent that does not know of any server. */
 	readonly txn?: TxnEndpoints;
 	readonly query?: QueryEndpoints;
 	readonly coordinate?: CoordinateEndpoints;
@@ -132,6 +134,7 @@ export interface HealthEndpoints {
 		name: string,
 		options: ReadOptions & { readonly tags?: readonly string[] },
 	): Result<readonly InstanceRecord[]> | undefined;
+	// Returns the checks that have this status.
 	state(
 		status: string,
 		options: ReadOptions & { readonly nodeMeta?: StringMap },
@@ -182,8 +185,8 @@ export interface KvEndpoints {
 	/** Returns every key that begins with `prefix`, in byte order. */
 	list(prefix: string, options: ReadOptions): Promise<Result<readonly KvRecord[]>>;
 	/**
-	 * Returns only the names. With a separator, each name is cut after the first separator that follows the prefix, and
-	 * duplicates are left out.
+	 * Like `list`, but returns only the key names. With a separator, each name is cut after the first separator that
+	 * follows the prefix, and duplicates are left out.
 	 */
 	keys(prefix: string, separator: string, options: ReadOptions): Promise<Result<readonly string[]>>;
 	/**
@@ -192,20 +195,25 @@ export interface KvEndpoints {
 	 */
 	history?(key: string, options: ReadOptions): Promise<Result<readonly KvRevision[]>>;
 	/**
-	 * Returns one page of the names below a prefix. Like `change`, it is absent on an agent that does not know of any
-	 * server.
+	 * Returns one page of the key names below a prefix. This method and `change` are absent on an agent that does not
+	 * know of any server.
 	 */
 	page?(question: KvPageQuestion, options: KvPageOptions): Promise<Result<KvPage>>;
-	/** Changes several keys atomically, at one log index. Fails with the same errors as `changeKeys`. */
+	/**
+	 * Changes several keys atomically, at one log index. Fails with `KV_CONFLICT` if existing keys would be overwritten;
+	 * see `changeKeys` for the other errors.
+	 */
 	change?(change: KvChange, options: KvChangeOptions): Promise<KvChanged>;
 	/**
-	 * Sets the rules that select the keys whose history all servers keep from now on. Does nothing if the rules are
-	 * unchanged.
+	 * Sets the history rules, which select the keys whose revisions all servers keep from now on. Does nothing if the
+	 * rules are unchanged.
 	 */
 	keepHistory?(rules: readonly KvHistoryRule[], options: WriteOptions): Promise<void>;
 }
 
-/** Each server reports its own view. With `datacenter`, a server of that datacenter is asked. */
+/**
+ * Each server reports its own view of the cluster. With `datacenter`, the request goes to a server in that datacenter.
+ */
 export interface StatusEndpoints {
 	/** Returns `host:port` of the leader's server port, or an empty string if the datacenter has no leader. */
 	leader(datacenter?: string): Promise<string>;
@@ -221,11 +229,12 @@ export interface SessionRequest {
 	readonly lockDelayMs: number;
 	/** A Go duration; empty or `0s` for none. */
 	readonly ttl: string;
-	/** Undefined binds the session to the node's `serfHealth`. */
+	/** The node checks to bind the session to. If undefined, it is bound to the node's `serfHealth` check. */
 	readonly nodeChecks?: readonly string[];
 	readonly serviceChecks: readonly string[];
 	/**
-	 * The legacy `Checks` field that old clients send, unless it is empty. The session is bound to these checks as well.
+	 * The legacy `Checks` field that old clients send; absent if that field is empty. The session is bound to these
+	 * checks as well.
 	 */
 	readonly oldChecks?: readonly string[];
 }
@@ -236,7 +245,7 @@ export interface SessionLocks extends Pick<SessionRecord, "id" | "name" | "node"
 	readonly createdMs: number;
 	/** When the session expires unless it is renewed; 0 if it has no TTL, or if this server does not know. */
 	readonly expiresMs: number;
-	/** The first 1,000 keys. */
+	/** The locked keys, up to 1,000. */
 	readonly keys: readonly string[];
 }
 
@@ -262,7 +271,7 @@ export interface TxnResponse extends TxnOutcome {
 	readonly readOnly: boolean;
 	readonly knownLeader: boolean;
 	readonly lastContactMs: number;
-	/** See `Result`. */
+	/** Set if results were left out because the caller's token may not read them. */
 	readonly filteredByAcls?: true;
 }
 
@@ -304,16 +313,16 @@ export interface QueryExecution {
 	readonly instances: readonly InstanceRecord[];
 	/** A Go duration; empty if the query does not set one. */
 	readonly dnsTtl: string;
-	/** The datacenter that the instances are in. If there are no instances, it is the last one that replied. */
+	/** The datacenter that the instances are in. If there are no instances, this is the last datacenter that replied. */
 	readonly datacenter: string;
-	/** Number of other datacenters that were asked. */
+	/** Number of other datacenters that were queried. */
 	readonly failovers: number;
 }
 
 /**
- * Returns the instances that the prepared query's token may read or, if that token is empty, those that the caller may
- * read. The guard passes this function to `execute`, because the limit and the failover apply to the instances that
- * remain.
+ * Filters instances down to those that the prepared query's token may read or, if that token is empty, those that the
+ * caller may read. The guard passes this function to `execute` instead of filtering the result afterwards, because the
+ * limit and the failover must apply to the instances that remain after filtering.
  */
 export type ReadableInstances = (
 	instances: readonly InstanceRecord[],
@@ -332,9 +341,8 @@ export interface QueryEndpoints {
 	/** Returns all queries, ordered by ID. */
 	list(options: ReadOptions): Promise<Result<readonly PreparedQueryRecord[]>>;
 	/**
-	 * Executes the query with this ID or name, or the template with the longest matching prefix. Does not wait; the index
-	 * is always
-	 * 1. Fails with `QUERY_INVALID` if `idOrName` is the ID of a template.
+	 * Executes the query with this ID or name, or the template with the longest matching prefix. It never blocks, and the
+	 * result always has index 1. Fails with `QUERY_INVALID` if `idOrName` is the ID of a template.
 	 */
 	execute(
 		idOrName: string,
@@ -342,8 +350,9 @@ export interface QueryEndpoints {
 		options: ReadOptions & { readonly readable?: ReadableInstances },
 	): Promise<Result<QueryExecution | undefined>>;
 	/**
-	 * Returns the instances in this datacenter that match another datacenter's query, in random order. `limit` 0 returns
-	 * all. The token in the options is the query's own, if it has one.
+	 * Serves a prepared query that has failed over from another datacenter: returns the matching instances in this
+	 * datacenter, in random order. A `limit` of 0 returns all of them. The token in the options is the query's own, if it
+	 * has one.
 	 */
 	instances(
 		service: QueryService,
@@ -385,7 +394,9 @@ export interface CoordinateEndpoints {
 		near: string,
 		list: readonly Item[],
 		nodeOf: (item: Item) => string,
-		/** A client agent asks a server for the coordinates of the nodes that this token may read. */
+		/**
+		 * A client agent uses this token to fetch the coordinates from a server, so it gets only those of readable nodes.
+		 */
 		token: string,
 	): readonly Item[] | Promise<readonly Item[]>;
 }
@@ -466,7 +477,7 @@ export interface AutopilotHealth {
 
 /** The combined replies of a gossip pool's members about their keys. Keys are in base64. */
 export interface KeyringReport {
-	/** Number of members that were asked. */
+	/** Number of members that were queried. */
 	readonly memberCount: number;
 	readonly responseCount: number;
 	readonly errorCount: number;
@@ -486,9 +497,9 @@ export interface KeyringQuestion {
 	readonly key?: Uint8Array;
 	/** Number of other members through which each reply is relayed, as in Serf. */
 	readonly relayFactor: number;
-	/** Asks only the LAN pool of the datacenter that receives the request. */
+	/** Whether to send the request only to the LAN pool of the datacenter that receives it. */
 	readonly localOnly: boolean;
-	/** The request comes from another datacenter's server, so it must not be forwarded again. */
+	/** Whether the request comes from another datacenter's server, in which case it must not be forwarded again. */
 	readonly isForwarded: boolean;
 }
 
@@ -513,7 +524,8 @@ export interface OperatorEndpoints {
 	/** Returns the servers and the log index at which the configuration last changed (0 if it never changed). */
 	raftConfiguration(options: ReadOptions): Promise<{ readonly servers: readonly RaftServer[]; readonly index: number }>;
 	/**
-	 * Removes a server from the Raft configuration, and from the lost servers. Fails with `PEER_UNKNOWN` or `PEER_LAST`.
+	 * Removes a server from the Raft configuration, and from autopilot's `lostServers`. Fails with `PEER_UNKNOWN`, or
+	 * with `PEER_LAST` if it is the only voter.
 	 */
 	removePeer(peer: { readonly id: string } | { readonly address: string }, options: WriteOptions): Promise<void>;
 	/**
@@ -523,7 +535,7 @@ export interface OperatorEndpoints {
 	transferLeadership(id: string | undefined, options: WriteOptions): Promise<void>;
 	autopilotConfiguration(options: ReadOptions): Promise<Result<AutopilotRecord>>;
 	/**
-	 * Replaces the configuration. Omitted fields are reset to their defaults, as in Consul (measured). If `index` is
+	 * Replaces the configuration. Omitted fields are reset to their defaults, as Consul was observed to do. If `index` is
 	 * given and differs from the record's `modifyIndex`, nothing changes and the result is false.
 	 */
 	setAutopilotConfiguration(
@@ -567,7 +579,7 @@ export interface AgentCertificateRequest {
 
 /**
  * The datacenter's certificate authority (CA). Every method creates the CA if it does not exist yet, and fails with
- * `SERVERS_OUTDATED` if a server is too old for that.
+ * `SERVERS_OUTDATED` if any server's version is too old to store a CA.
  */
 export interface CaEndpoints {
 	roots(options: ReadOptions): Promise<Result<CaRoots | undefined>>;
@@ -584,7 +596,10 @@ export interface CaEndpoints {
 	signAgent(request: AgentCertificateRequest, options: WriteOptions): Promise<SignedCertificate>;
 }
 
-/** An action that another node's agent performs as if it had received the request itself. */
+/**
+ * An action that is requested through one agent, and that another node's agent performs as if it had received the
+ * request itself.
+ */
 export interface AgentAction {
 	/** `maintenance` turns maintenance mode on or off for a service or the node. `deregister` removes a service. */
 	readonly kind: "maintenance" | "deregister";
@@ -608,7 +623,10 @@ export interface ActionOutcome {
 	readonly message: string;
 }
 
-/** Lets one agent have another agent perform an action. */
+/**
+ * Lets one agent have another agent perform an action. The requesting agent calls `act`. The target agent fetches the
+ * action with `take`, performs it, and calls `report`.
+ */
 export interface AgentsEndpoints {
 	/**
 	 * Resolves once the node's agent has performed the action. If the node has no live agent, changes the catalog
@@ -623,7 +641,7 @@ export interface AgentsEndpoints {
 }
 
 export interface SnapshotEndpoints {
-	/** Streams the state at the time of the call as an archive (gzipped tar; see `snapshot-archive.ts`). */
+	/** Streams the state at the time of the call as an archive (gzipped tar; see `agent/snapshot/archive.ts`). */
 	save(options: ReadOptions): Promise<{ readonly archive: AsyncIterable<Uint8Array>; readonly index: number }>;
 	/** Replaces the whole state. Changes nothing if it fails with `SNAPSHOT_INVALID`. */
 	restore(archive: AsyncIterable<Uint8Array>, options: WriteOptions): Promise<void>;

@@ -6,7 +6,8 @@ export function datacenterUnknown(datacenter: string): DiscoError {
 }
 
 /**
- * Returns the text that Consul sends for an error. Clients compare some of these texts, over HTTP and between agents.
+ * Returns the text that Consul sends for an error. The texts must match exactly, because HTTP clients and other agents
+ * compare some of them.
  */
 export function consulErrorText(error: unknown): string {
 	if (!(error instanceof DiscoError)) return errorMessage(error);

@@ -1,10 +1,10 @@
 import type { EndSignal } from "./options.ts";
 
-/** A question about permissions that a client agent received over HTTP. */
+/** A request to explain a permission decision, which a client agent received over HTTP and forwards to a server. */
 export interface ExplainQuestion {
-	/** The client agent's node. Some requests default to it if they do not specify a node. */
+	/** The client agent's node. It is the default node for explained requests that do not specify one. */
 	readonly node: string;
-	/** The token of the client that sent the question. */
+	/** The token of the HTTP client that sent the request. */
 	readonly token: string;
 	/** The body of `POST /v1/acl/explain`. */
 	readonly body: string;

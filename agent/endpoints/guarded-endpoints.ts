@@ -27,8 +27,8 @@ export interface GuardedEvents extends EventEndpoints {
 }
 
 /**
- * Marks a client agent's endpoints as guarded, because the server that handles each request checks the token. `explain`
- * asks a server about permissions.
+ * Marks a client agent's endpoints as guarded. They need no local check, because the server that handles each request
+ * checks the token. `explain` forwards `POST /v1/acl/explain` requests to a server.
  */
 export function checkedByServers<Remote extends Endpoints>(
 	endpoints: Remote,
@@ -64,7 +64,10 @@ export function isAclOff(endpoints: GuardedEndpoints): boolean {
 	return endpoints.acl === undefined || endpoints[guard].isAclOff?.() === true;
 }
 
-/** Returns a copy of the endpoints for which `isAclOff` calls `isOff`. */
+/**
+ * Returns a copy of the endpoints whose ACLs can be switched on while the agent runs: `isAclOff` calls `isOff` to get
+ * the current setting.
+ */
 export function withAclSwitch<Given extends GuardedEndpoints>(endpoints: Given, isOff: () => boolean): Given {
 	return { ...endpoints, [guard]: { ...endpoints[guard], isAclOff: isOff } };
 }

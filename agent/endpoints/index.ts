@@ -1,5 +1,6 @@
 /**
- * The contracts of the datacenter's endpoints. Servers implement them, and other agents forward calls to the servers.
+ * The interfaces and shared types of the datacenter's endpoints. Servers implement the endpoints, and other agents
+ * forward calls to the servers.
  */
 
 export {

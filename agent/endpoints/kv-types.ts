@@ -2,12 +2,15 @@ import type { MaybePromise } from "../../lib/async/in-slices.ts";
 import type { KvRecord } from "../state/index.ts";
 import type { ReadOptions, WriteOptions } from "./options.ts";
 
-/** A request for one page of key names. */
+/**
+ * A request for one page of key names. A folder is a prefix that ends in `/`; a key with exactly that name may exist to
+ * mark the folder.
+ */
 export interface KvPageQuestion {
 	readonly prefix: string;
 	/**
-	 * Finds keys at any depth that contain every word of this text. If it is empty, lists the keys and folders directly
-	 * below the prefix.
+	 * If set, lists the keys at any depth that contain every word of this text. If empty, lists the keys and folders
+	 * directly below the prefix.
 	 */
 	readonly search: string;
 	/** Whether to search the values too. */
@@ -19,7 +22,7 @@ export interface KvPageQuestion {
 
 export interface KvPage {
 	readonly entries: readonly KvPageEntry[];
-	/** The name to continue after. Undefined on the last page. */
+	/** The value of `after` for the next page. Undefined on the last page. */
 	readonly next?: string;
 	/** Number of keys below the prefix, not counting the key that marks the folder itself. */
 	readonly total: number;
@@ -51,31 +54,32 @@ export interface KvImportEntry {
 	readonly flags: bigint;
 }
 
-/** An atomic change to several keys. */
+/** An atomic change to several keys. With `overwrites`, a copy or an import may replace existing keys. */
 export type KvChange =
 	| {
 			readonly kind: "copy";
 			/** The key to copy or, with `isPrefix`, the prefix of the keys to copy. */
 			readonly from: string;
 			readonly isPrefix: boolean;
-			/** Replaces `from` in the names. */
+			/** The key or prefix that replaces `from` in the names of the copies. */
 			readonly to: string;
 			/** Whether to delete the source keys after copying them. */
 			readonly isMove: boolean;
 			readonly overwrites: boolean;
 	  }
 	| { readonly kind: "import"; readonly entries: readonly KvImportEntry[]; readonly overwrites: boolean }
-	/** A name that ends in `/` includes everything below it. */
+	/** Deletes these keys. A name that ends in `/` includes everything below it. */
 	| { readonly kind: "delete"; readonly names: readonly string[] }
 	/** Restores the keys that were written at this index to their previous state. */
 	| { readonly kind: "undo"; readonly index: number };
 
-/** The keys that a change affects, in byte order. */
+/** The keys that a change affects. Each list is in byte order. */
 export interface KvChanged {
 	/** The log index. 0 if nothing was written. */
 	readonly index: number;
 	readonly created: readonly string[];
 	readonly changed: readonly string[];
+	/** The keys that already had the new content. */
 	readonly equal: readonly string[];
 	readonly deleted: readonly string[];
 	/** Set if some of the keys to copy were left out because the caller's token may not read them. */
@@ -83,7 +87,7 @@ export interface KvChanged {
 }
 
 export interface KvChangeOptions extends WriteOptions {
-	/** Whether to only report what the change would do. */
+	/** Whether this is a dry run, which only reports what the change would do. */
 	readonly isDry: boolean;
 	/** Checks what the caller's token allows. Set by the guard. */
 	readonly permissions?: KvChangePermissions;
@@ -91,7 +95,8 @@ export interface KvChangeOptions extends WriteOptions {
 
 export interface KvChangePermissions {
 	readonly mayRead: (key: string) => boolean;
-	/** This function and the next fail with `PERMISSION_DENIED`. */
+	/** Fails with `PERMISSION_DENIED` unless the token may write the key. */
 	readonly requireWrite: (key: string) => void;
+	/** Fails with `PERMISSION_DENIED` unless the token may write every key below the prefix. */
 	readonly requireTree: (prefix: string) => void;
 }

@@ -1,12 +1,13 @@
 import { DiscoError } from "../../lib/errors.ts";
 
 /**
- * Reports whether this server is the leader and has applied everything that was committed before it was elected. Only
- * the leader invalidates sessions and enforces lock-delays. A server without a `Leadership` is always the leader.
+ * Reports whether this server is the leader and has applied everything that was committed before it was elected. Code
+ * that only the leader may run depends on it, such as invalidating sessions and enforcing lock-delays. Where a
+ * `Leadership` is optional and absent, the server counts as the leader.
  */
 export interface Leadership {
 	leads(): boolean;
-	/** Registers a listener that is called after each change. */
+	/** Registers a listener that is called whenever this server gains or loses leadership. */
 	observe(changed: (leads: boolean) => void): void;
 }
 

@@ -11,12 +11,18 @@ import type { Endpoints, ReadOptions, WriteOptions } from "./endpoints.ts";
  */
 export type MethodKind = "here" | "read" | "write" | "write once" | "transaction";
 
-/** The last parameter of an asynchronous method. Only such methods can call another agent. */
+/**
+ * The type of an asynchronous method's last parameter. It is undefined for synchronous methods, which cannot call
+ * another agent.
+ */
 type LastParameter<Method> = Method extends (...parameters: [...infer _, infer Last]) => Promise<unknown>
 	? Last
 	: undefined;
 
-/** The kinds that fit a method's options, which are its last parameter. */
+/**
+ * The kinds that a method may be declared with, depending on whether its last parameter is `ReadOptions` or
+ * `WriteOptions`.
+ */
 type AllowedKinds<Method> =
 	LastParameter<Method> extends ReadOptions
 		? "read" | "transaction"
@@ -84,7 +90,7 @@ const methodKinds = {
 	},
 	coordinate: { update: "write", nodes: "read", node: "read", datacenters: "here", sortNear: "here" },
 	operator: {
-		// Every server reaches all gossip pools.
+		// Any server can handle this itself, because every server can reach all gossip pools.
 		keyring: "here",
 		raftConfiguration: "read",
 		removePeer: "write",
@@ -115,6 +121,8 @@ const methodKinds = {
 		traffic: "read",
 		balancerTurn: "read",
 	},
+	// Only `follow` is a blocking read. The other methods take `WriteOptions`, so they count as writes even if they
+	// change nothing.
 	enrollment: {
 		createToken: "write",
 		tokens: "write",

@@ -1,6 +1,9 @@
 import type { WatchSet } from "../state/index.ts";
 
-/** The part of AbortSignal that we use, so that requests can pass a cheaper object. */
+/**
+ * Signals that the caller is no longer waiting for a result. It is the part of AbortSignal that we use, so that
+ * requests can pass a cheaper object.
+ */
 export interface EndSignal {
 	readonly aborted: boolean;
 	addEventListener(type: "abort", listener: () => void, options?: { readonly once?: boolean }): void;
@@ -8,7 +11,8 @@ export interface EndSignal {
 }
 
 /**
- * The author of a write. The name is verified if it comes from the client's token, but not if the client supplied it.
+ * The author of a write. `isVerified` is true if the name comes from the client's token, and false if the client merely
+ * claimed it.
  */
 export interface Author {
 	readonly name: string;
@@ -19,7 +23,10 @@ export interface WriteOptions {
 	/** Empty for the agent's own datacenter. */
 	readonly datacenter: string;
 	readonly token: string;
-	/** The guard replaces a name that the client supplied with the name from its token. */
+	/**
+	 * If the client supplied a name, the guard (which checks ACL tokens) replaces it with the name from the client's
+	 * token.
+	 */
 	readonly author?: Author;
 	/** The author's reason for the write. */
 	readonly note?: string;
@@ -37,7 +44,7 @@ export interface ReadOptions extends WriteOptions {
 	readonly maxStaleMs?: number | undefined;
 	/** The read blocks until the result's index exceeds this; with 0, it returns immediately. */
 	readonly minIndex: number;
-	/** The longest time to wait. It is already within the allowed range; the endpoint adds jitter. */
+	/** The longest time to block. The caller has already limited it to the allowed range; the endpoint adds jitter. */
 	readonly maxWaitMs: number;
 	/** Aborted when the client disconnects, so that the wait ends and its memory is freed. */
 	readonly signal?: EndSignal | undefined;
@@ -46,7 +53,10 @@ export interface ReadOptions extends WriteOptions {
 	 * caller's token hides entries that would have matched (`Result.filteredByAcls`).
 	 */
 	readonly filter?: string | undefined;
-	/** Collects what the result depends on, if it is read from this server's state without blocking. */
+	/**
+	 * If set, and the read is served from this server's state without blocking, the parts of the state that the result
+	 * depends on are added to this set.
+	 */
 	readonly notes?: WatchSet | undefined;
 }
 
@@ -56,7 +66,7 @@ export interface Result<Value> {
 	 * from it (serialized bytes, DNS records) can be kept in a WeakMap and shared by all readers.
 	 */
 	readonly value: Value;
-	/** The index is at least 1. */
+	/** The index to pass as `minIndex` to wait for the next change. It is at least 1. */
 	readonly index: number;
 	readonly knownLeader: boolean;
 	readonly lastContactMs: number;

@@ -42,7 +42,7 @@ function serviceWith(share: number, ...statuses: readonly Status[]) {
 		await clock.advanceAsync(1);
 	};
 
-	const shown = () =>
+	const shownStatuses = () =>
 		protection
 			.shown("Web", instances)
 			.map(({ checks: [check] }) => check?.status)
@@ -53,7 +53,7 @@ function serviceWith(share: number, ...statuses: readonly Status[]) {
 		changes,
 		protection,
 		set,
-		shown,
+		shownStatuses,
 		instances: () => instances,
 		start: () => set(...statuses),
 		setAgeMs: (next: number) => {
@@ -66,26 +66,26 @@ function serviceWith(share: number, ...statuses: readonly Status[]) {
 }
 
 it("keeps the last healthy instances while most fail within a minute, and ends when enough are healthy", async () => {
-	const { set, shown, changes, clock, protection, instances, start } = serviceWith(
+	const { set, shownStatuses, changes, clock, protection, instances, start } = serviceWith(
 		0.3,
 		..."pppppcp".split("").map(status),
 	);
 	await start();
 	await set(...["p", "p", "p", "c", "c", "c", "c"].map(status));
 
-	expect(shown()).toBe("passing passing passing critical critical critical critical");
+	expect(shownStatuses()).toBe("passing passing passing critical critical critical critical");
 	await clock.advanceAsync(20_000);
 	await set(...["c", "c", "c", "c", "c", "c", "w"].map(status));
 
 	// The sixth instance had failed before.
-	expect(shown()).toBe("passing passing passing passing passing critical warning");
+	expect(shownStatuses()).toBe("passing passing passing passing passing critical warning");
 	expect(hasProtectedInstances(protection.shown("web", instances()))).toBe(true);
 	expect(protection.shown("web", instances())).toBe(protection.shown("web", instances()));
 
 	await clock.advanceAsync(3_600_000);
-	expect(shown()).toBe("passing passing passing passing passing critical warning");
+	expect(shownStatuses()).toBe("passing passing passing passing passing critical warning");
 	await set(...["p", "c", "c", "c", "c", "c", "w"].map(status));
-	expect(shown()).toBe("passing critical critical critical critical critical warning");
+	expect(shownStatuses()).toBe("passing critical critical critical critical critical warning");
 	expect(changes).toEqual([
 		{ service: "web", instances: 5 },
 		{ service: "web", instances: 0 },
@@ -99,28 +99,28 @@ it.each([
 	["wait for their registrator", 0, ["pppp", "uuup"], "critical critical critical passing"],
 	["were removed", 0, ["pppp", "gggp"], "passing"],
 ] as const)("shows the real state if instances %s", async (_, pauseMs, steps, wanted) => {
-	const { set, shown, clock, changes } = serviceWith(0.3);
+	const { set, shownStatuses, clock, changes } = serviceWith(0.3);
 	for (const step of steps) {
 		await set(...step.split("").map(status));
 		await clock.advanceAsync(pauseMs);
 	}
-	expect(shown()).toBe(wanted);
+	expect(shownStatuses()).toBe(wanted);
 	expect(changes).toEqual([]);
 });
 
 it("shows the real state after old changes, which a server applies again when it starts", async () => {
-	const { set, shown, setAgeMs } = serviceWith(0.3);
+	const { set, shownStatuses, setAgeMs } = serviceWith(0.3);
 	setAgeMs(3_600_000);
 	for (const step of ["pppp", "cccp", "cccc"]) await set(...step.split("").map(status));
-	expect(shown()).toBe("critical critical critical critical");
+	expect(shownStatuses()).toBe("critical critical critical critical");
 });
 
 it("follows a new value of `protect` although no instance changes", async () => {
-	const { set, shown, setShare, changes } = serviceWith(0.3);
+	const { set, shownStatuses, setShare, changes } = serviceWith(0.3);
 	for (const step of ["pppp", "cccc"]) await set(...step.split("").map(status));
-	expect(shown()).toBe("passing passing passing passing");
+	expect(shownStatuses()).toBe("passing passing passing passing");
 	setShare(0);
-	expect(shown()).toBe("critical critical critical critical");
+	expect(shownStatuses()).toBe("critical critical critical critical");
 	expect(changes.at(-1)).toEqual({ service: "web", instances: 0 });
 });
 

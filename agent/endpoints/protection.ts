@@ -5,20 +5,27 @@ import { unconfirmedPrefix } from "../../lib/catalog/container-instances.ts";
 import type { Clock } from "../../lib/env/index.ts";
 import { type CheckRecord, foldCase, type InstanceRecord, type StateStore } from "../state/index.ts";
 
-/** Instances that fail within this time count as one event. Checks often have an interval of 10 to 30 s. */
+/**
+ * Instances that fail within this time count as one mass failure. It spans several check intervals, which are often 10
+ * to 30 s.
+ */
 const windowMs = 60_000;
-/** Services with fewer healthy instances are never protected, because one or two failures are normal. */
+/**
+ * A service is protected only if it had at least this many healthy instances, because it is normal for one or two to
+ * fail.
+ */
 const instancesMin = 3;
-/** Number of instances to examine in one slice, which takes a few milliseconds. */
+/** Number of instances to evaluate before yielding to the event loop. That many take a few milliseconds. */
 const instancesPerSlice = 2_048;
 /** The prefix added to the output of checks that are shown as passing. */
 const outputPrefix = "shown as passing by protect, because most instances failed within a minute: ";
 
 type Instances = readonly InstanceRecord[];
 
-/** A service whose last healthy instances are being kept in responses. */
+/** A service whose recently failed instances are being shown as passing in responses. */
 export interface ProtectedService {
 	readonly service: string;
+	/** Number of failed instances that are shown as passing. */
 	readonly instances: number;
 }
 
@@ -32,11 +39,14 @@ export interface ProtectionOptions {
 }
 
 export interface Protection {
-	/** Returns a service's instances as responses should show them. The same input yields the same result. */
+	/**
+	 * Returns a service's instances as responses should show them. Repeated calls with the same array return the same
+	 * result.
+	 */
 	shown(name: string, instances: Instances): Instances;
 	/**
-	 * Returns false if `shown` would change nothing. Otherwise, `shown` must receive the lists in the order in which they
-	 * changed.
+	 * Returns false if `apply` would change nothing. While it returns true, callers must pass a service's instance lists
+	 * to `apply` in chronological order, because each list is compared with the previous one.
 	 */
 	isOn(): boolean;
 	services(): readonly ProtectedService[];
@@ -52,14 +62,14 @@ export const noProtection: Protection = {
 };
 
 interface TrackedService {
-	/** The value of `share` at the last evaluation. */
+	/** The value of `threshold` at the last evaluation. */
 	healthyShareMin: number;
 	/** The instances at the last evaluation, and its result. */
 	input: Instances;
 	output: Instances;
-	/** The instances that were healthy when they were last seen. */
+	/** The keys of the instances that were healthy at the last evaluation. */
 	healthy: ReadonlySet<string>;
-	/** When each lost instance stopped being healthy. */
+	/** The lost instances, which were healthy and have recently failed. Maps each one's key to when it failed. */
 	readonly lostMs: Map<string, number>;
 	isProtected: boolean;
 }
@@ -75,10 +85,14 @@ export function createProtection({ store, clock, share, onChange }: ProtectionOp
 	const changed = new Set<string>();
 	const isOn = () => share() !== 0 || tracked.size > 0;
 
+	/**
+	 * Compares a service's instances with those of its last evaluation, and returns them as responses should show them.
+	 */
 	function evaluate(name: string, instances: Instances): Instances {
 		const healthyShareMin = share();
 		const previous = tracked.get(name);
 		if (previous?.input === instances && previous.healthyShareMin === healthyShareMin) return previous.output;
+
 		if (instances.length === 0 || healthyShareMin === 0) {
 			if (previous?.isProtected === true) onChange({ service: name, instances: 0 });
 			tracked.delete(name);
@@ -89,20 +103,26 @@ export function createProtection({ store, clock, share, onChange }: ProtectionOp
 		const healthy = new Set<string>();
 		const present = new Set<string>();
 		for (const instance of instances) {
-			// An unconfirmed address may lead to another container, so it is never shown as passing.
-			if (instance.checks.some(({ checkId }) => isMaintenanceCheck(checkId) || checkId.startsWith(unconfirmedPrefix)))
-				continue;
+			// Instances in maintenance are never shown as passing. Neither are unconfirmed ones, whose container has not been
+			// registered again yet, because their address may now belong to another container.
+			const isExcluded = instance.checks.some(
+				({ checkId }) => isMaintenanceCheck(checkId) || checkId.startsWith(unconfirmedPrefix),
+			);
+			if (isExcluded) continue;
+
 			present.add(instanceKey(instance));
 			if (instance.checks.every(({ status }) => status !== "critical")) healthy.add(instanceKey(instance));
 		}
 
-		// Count only recent changes as losses. A server that has just started applies old changes in quick succession, and
-		// failures that were hours apart are not a mass failure.
+		// Count an instance as lost only if the service changed recently. A server that has just started applies old
+		// changes in quick succession, so failures that were hours apart would otherwise look like a mass failure.
 		const lostMs = previous?.lostMs ?? new Map<string, number>();
 		const changedMs = store.lastChangedMs("service", name) ?? clock.nowMs();
 		if (clock.nowMs() - changedMs <= windowMs)
 			for (const key of previous?.healthy ?? []) if (!healthy.has(key)) lostMs.set(key, nowMs);
 
+		// Forget lost instances that are gone or have recovered. Losses also expire, but not while the service is
+		// protected.
 		const wasProtected = previous?.isProtected ?? false;
 		for (const [key, atMs] of lostMs) {
 			const hasExpired = !wasProtected && nowMs - atMs > windowMs;
@@ -112,7 +132,7 @@ export function createProtection({ store, clock, share, onChange }: ProtectionOp
 		const count = healthy.size + lostMs.size;
 		const isProtected = lostMs.size > 0 && count >= instancesMin && healthy.size < healthyShareMin * count;
 		const output = isProtected
-			? Object.freeze(instances.map((each) => (lostMs.has(instanceKey(each)) ? asPassing(each) : each)))
+			? Object.freeze(instances.map((instance) => (lostMs.has(instanceKey(instance)) ? asPassing(instance) : instance)))
 			: instances;
 
 		tracked.set(name, { healthyShareMin, input: instances, output, healthy, lostMs, isProtected });
@@ -120,6 +140,7 @@ export function createProtection({ store, clock, share, onChange }: ProtectionOp
 		return output;
 	}
 
+	/** Evaluates some of the changed services, and schedules another call for the rest. */
 	function evaluateSlice(): void {
 		let left = instancesPerSlice;
 		for (const name of changed) {
@@ -163,7 +184,7 @@ export function createProtection({ store, clock, share, onChange }: ProtectionOp
 	};
 }
 
-/** Returns whether any of the instances is shown as passing only because of `protect`. */
+/** Returns whether any of the instances is shown as passing only because of the `protect` setting. */
 export function hasProtectedInstances(instances: Instances): boolean {
 	// On frozen arrays, indexed loops are several times faster than `some`.
 	for (let at = 0; at < instances.length; at++) {

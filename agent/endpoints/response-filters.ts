@@ -7,8 +7,9 @@ import type { Result } from "./endpoints.ts";
 type Filter<Item> = (expression: string) => (item: Item) => boolean;
 
 /**
- * Filters for the lists that Consul's client agents ask the server to filter (`?filter=`); disco's client agents filter
- * locally. Expressions refer to the fields that the API shows. An invalid one fails with `FILTER_INVALID`.
+ * Compiles `?filter=` expressions for each kind of list. Servers need these for Consul's client agents, which leave
+ * filtering to the server; disco's client agents filter locally. Expressions refer to the fields that the API shows. An
+ * invalid one fails with `FILTER_INVALID`.
  */
 export interface ResultFilters {
 	readonly node: Filter<NodeRecord>;
@@ -24,7 +25,10 @@ export interface ResultFilters {
 	readonly listedService: Filter<InstanceRecord>;
 }
 
-/** Returns the result with only the elements that pass the filter. */
+/**
+ * Returns the result with only the elements that match the request's `Filter` expression. If the expression is empty or
+ * no `filter` is given, returns the result unchanged.
+ */
 export async function filterResult<Item>(
 	pending: Promise<Result<readonly Item[]>>,
 	{ Filter: expression }: { readonly Filter: string },
@@ -32,7 +36,8 @@ export async function filterResult<Item>(
 ): Promise<Result<readonly Item[]>> {
 	const keep = expression === "" || filter === undefined ? undefined : filter(expression);
 	const result = await pending;
-	return keep === undefined
-		? result
-		: { ...result, value: await inSlices(filterInSteps(result.value, keep), nodeClock) };
+	if (keep === undefined) return result;
+
+	// Filter in slices, so that a long list does not block the event loop.
+	return { ...result, value: await inSlices(filterInSteps(result.value, keep), nodeClock) };
 }

@@ -6,14 +6,14 @@ const selectionsMax = 256;
 const shortListMax = 8;
 
 /**
- * Filters lists from the state store. A selection is cached for as long as the store keeps the list. Until something
- * changes, the same question returns the same array, so everything derived from it (serialized responses) is shared
- * too.
+ * Filters lists from the state store and caches the results, called selections, for as long as the store keeps the
+ * list. Until the list changes, the same filter returns the same array, so everything derived from it (such as
+ * serialized responses) can be shared too.
  */
 export interface Selections {
 	/**
-	 * Returns the elements of `list` for which `keep` holds, or `list` itself if that is all of them. `question`
-	 * identifies `keep`.
+	 * Returns the elements of `list` for which `keep` returns true, or `list` itself if that is all of them. `filterKey`
+	 * is the cache key, so it must uniquely identify `keep`.
 	 */
 	select<Item>(list: readonly Item[], question: string, keep: (item: Item) => boolean): readonly Item[];
 }

@@ -3,24 +3,27 @@ import { DiscoError } from "../../lib/errors.ts";
 import type { LogState } from "../raft/index.ts";
 import type { RaftServer, ServerHealth } from "./endpoints.ts";
 
-/** The servers in the Raft configuration, as reported by the code that created the log. */
+/** Lists and manages the servers in the Raft configuration. The code that creates the replicated log provides it. */
 export interface ServerPool {
 	servers(): readonly RaftServer[];
 	/** Returns the log index at which the servers last changed; 0 if they never changed. */
 	changeIndex(): number;
-	/** Returns whether every server can apply the commands that newer versions added. If absent, they all can. */
+	/**
+	 * Returns whether every server can apply the commands that newer versions of disco added. If absent, they all can.
+	 */
 	readonly knowNewCommands?: () => boolean;
 	/** Returns the newest data format that all servers support. If absent, that is the current format. */
 	readonly dataFormat?: () => number;
 	/**
-	 * Returns how many of the healthy voters may fail before writes become impossible. If absent, a quorum must remain.
+	 * Returns how many of the healthy voters may fail before writes become impossible. If absent, it is the number of
+	 * healthy voters beyond a quorum.
 	 */
 	readonly failureTolerance?: (healthyCount: number) => number;
 	/** Returns the health of every server. Only the leader knows it. */
 	health(): readonly ServerHealth[];
 	/**
-	 * Removes a server from the Raft configuration; it must be one of `servers`. Fails with `PEER_LAST`, or with any
-	 * error of a change to the log's configuration.
+	 * Removes a server from the Raft configuration; it must be one of `servers`. Fails with `PEER_LAST` if it is the only
+	 * voter, or with any error that changing the configuration can cause.
 	 */
 	remove(id: string): Promise<void>;
 	/**
@@ -31,11 +34,13 @@ export interface ServerPool {
 }
 
 /**
- * Fails with `SERVERS_OUTDATED` if any server would not understand commands in this data format. `what` names the
- * feature in the error message.
+ * Fails with `SERVERS_OUTDATED` if any server would not understand commands in this data format. `feature` is the
+ * subject of the error message, such as "rotating the CA".
  */
 export function requireDataFormat(pool: ServerPool | undefined, format: number, what: string): void {
-	if ((pool?.dataFormat?.() ?? format) >= format) return;
+	const supportedFormat = pool?.dataFormat?.() ?? format;
+	if (supportedFormat >= format) return;
+
 	const text = `${what} needs a newer disco on all servers, and every server must be in the gossip pool; run disco members to see their versions`;
 	throw new DiscoError("SERVERS_OUTDATED", text, { retryable: true });
 }

@@ -6,13 +6,19 @@ import type { ReadOptions, Result, WriteOptions } from "./endpoints.ts";
 import type { Protection } from "./protection.ts";
 import type { Selections } from "./selections.ts";
 
-/** The base that all endpoint families build on. Its reads and writes apply the rules that the families share. */
+/**
+ * Access to this server's state, shared by the implementations of all endpoint families (catalog, KV and so on). Its
+ * read and write methods perform the checks that all families need.
+ */
 export interface Server {
 	readonly store: StateStore;
 	readonly clock: Clock;
 	readonly selections: Selections;
 	readonly protection: Protection;
-	/** Checks the datacenter, the leader and the consistency mode, then reads, blocking if `options` ask for it. */
+	/**
+	 * Checks the datacenter, the leader and the consistency mode, then runs the query. With `options.minIndex`, blocks
+	 * until the result changes.
+	 */
 	read<Value>(
 		options: ReadOptions,
 		query: (watchSet: WatchSet | undefined) => MaybePromise<QueryResult<Value>>,
@@ -28,7 +34,10 @@ export interface Server {
 	write(options: WriteOptions, command: Command): Promise<boolean>;
 	/** Like `write`, but returns the command's full result and its log index. */
 	apply(options: WriteOptions, command: Command): Promise<Applied>;
-	/** Fails if a read or (without `consistency`) a write would fail because of its datacenter or a missing leader. */
+	/**
+	 * Performs only the checks that precede a read (with `consistency`) or a write (without it): fails if the datacenter
+	 * is wrong, or if a leader is required and there is none.
+	 */
 	admit(options: WriteOptions & Partial<Pick<ReadOptions, "consistency">>): Promise<void>;
 }
 

@@ -15,7 +15,10 @@ import { type Keys, toHex } from "./layout.ts";
 import type { Outcomes, Replica } from "./replica.ts";
 import { writeBatch } from "./write-batch.ts";
 
-/** The limits of a batch. etcd rejects requests larger than 1.5 MiB. */
+/**
+ * The maximum number of entries and bytes in a batch. The size is limited because etcd rejects requests larger than 1.5
+ * MiB.
+ */
 const batchEntriesMax = 512;
 const batchBytesMax = 1024 * 1024;
 
@@ -27,7 +30,7 @@ const replyMsMax = 10_000;
 
 interface Proposal<Result> {
 	readonly entry: BatchEntry;
-	/** The highest index in a restored snapshot. */
+	/** Set only if the entry restores a snapshot: the highest index in that snapshot, which the log must skip past. */
 	readonly newestIndex?: number | undefined;
 	readonly sinceMs: number;
 	readonly resolve: (committed: Committed<Result>) => void;
@@ -47,8 +50,8 @@ interface AppenderOptions<Result> {
 }
 
 /**
- * Writes the leader's proposals in batches, one batch at a time. If a batch's outcome is unknown, it is retried, and
- * nothing else is written until the outcome is known.
+ * Appends the leader's proposals to the log in etcd, in batches, one batch at a time. If a batch's outcome is unknown
+ * (for example, after a timeout), it is retried, and nothing else is written until the outcome is known.
  */
 export class Appender<Result> {
 	readonly #options: AppenderOptions<Result>;
@@ -61,10 +64,13 @@ export class Appender<Result> {
 	readonly #sent = new Map<string, readonly Proposal<Result>[]>();
 	/** ID of the batch whose outcome is unknown. */
 	#inFlightId: string | undefined;
-	/** The newest proposal. All earlier ones are applied before it. */
+	/**
+	 * The result of the newest proposal. Proposals are applied in order, so once it settles, all earlier ones have too.
+	 */
 	#newestProposal: Promise<unknown> | undefined;
 	/** The creation revision of the `leader` key while this server may write, otherwise 0. */
 	#leaderRevision = 0;
+	/** The running call of `#pump`, if any. */
 	#pumping: Promise<void> | undefined;
 	#isClosed = false;
 
@@ -90,7 +96,7 @@ export class Appender<Result> {
 		for (const { reject } of this.#queue.splice(0)) reject(error);
 	}
 
-	/** Resolves when no batch has an unknown outcome. */
+	/** Resolves once all writing has finished, so that no batch has an unknown outcome. */
 	async idle(): Promise<void> {
 		await this.#pumping;
 	}
@@ -124,12 +130,16 @@ export class Appender<Result> {
 
 		for (const [at, { resolve, reject }] of proposals.entries()) {
 			const outcome = outcomes[at];
+			// An outcome without an index is an error.
 			if (outcome === undefined || !("index" in outcome)) reject(outcome ?? leadershipLost());
 			else resolve(outcome);
 		}
 	}
 
-	/** Called when a snapshot has replaced the state. The results of the batches that the snapshot covers are unknown. */
+	/**
+	 * Called when a snapshot has replaced the state. The batches that the snapshot covers will never be applied one by
+	 * one, so their results are unknown and their proposals are rejected.
+	 */
 	reloaded(): void {
 		for (const id of [...this.#sent.keys()]) if (id !== this.#inFlightId) this.#reject(id, leadershipLost());
 	}
@@ -142,6 +152,7 @@ export class Appender<Result> {
 		const [oldest] = this.#sent.get(inFlightId ?? "") ?? [];
 		if (inFlightId !== undefined && oldest !== undefined && oldest.sinceMs < cutoffMs) {
 			this.#reject(inFlightId, leadershipLost());
+			// Keep the batch registered, without proposals, so that `#writeNext` still waits until it has been applied.
 			this.#sent.set(inFlightId, []);
 		}
 
@@ -166,7 +177,7 @@ export class Appender<Result> {
 
 	/** Writes batches until the queue is empty. Never throws. */
 	async #pump(): Promise<void> {
-		// Include everything that is proposed in the same turn of the event loop.
+		// Wait for the current synchronous code to finish, so that all of its proposals go into the same batch.
 		await undefined;
 		while (this.#queue.length > 0 && this.#leaderRevision > 0) await this.#writeNext(this.#leaderRevision);
 		this.#pumping = undefined;
@@ -177,11 +188,15 @@ export class Appender<Result> {
 		const after = replica.position;
 		const proposals = this.#takeBatch();
 		const newestIndex = proposals[0]?.newestIndex;
+
+		// A restored snapshot brings its own indexes, so its entry gets an index above both the log's and the snapshot's.
+		const lastIndex =
+			newestIndex === undefined ? after.index + proposals.length : Math.max(after.index, newestIndex) + 1;
 		const batch: Batch = {
 			id: toHex(random.bytes(batchIdBytes)),
 			previous: after.batch,
 			firstIndex: after.index + 1,
-			lastIndex: newestIndex === undefined ? after.index + proposals.length : Math.max(after.index, newestIndex) + 1,
+			lastIndex,
 			entries: proposals.map(({ entry }) => entry),
 		};
 
@@ -193,22 +208,24 @@ export class Appender<Result> {
 
 		if (error === undefined) {
 			await replica.deliver(batch);
-			// Wait for this very batch. The position alone is not proof, because a later batch or an older state from a
-			// backup may have followed.
+			// Wait until this batch itself has been applied. It is not enough for the replica's position to pass it, because
+			// a snapshot may have replaced the state, even with an older one from a backup.
 			while (this.#sent.has(batch.id) && this.#leaderRevision === leaderRevision) await this.#catchUp();
-			// If the callers are still waiting, a snapshot that contains the batch has replaced the state, so their results
-			// are unknown.
+			// If the replica is past the batch and its callers are still waiting, a snapshot that contains the batch has
+			// replaced the state, so their results are unknown.
 			if (replica.position.index >= batch.lastIndex) this.#reject(batch.id, leadershipLost());
 			return;
 		}
 
 		this.#reject(batch.id, error);
+		// `LOG_UNAVAILABLE` means that etcd rejected the write. Any other error means that the leader or the log has
+		// changed.
 		if (error.code !== "LOG_UNAVAILABLE" && this.#leaderRevision === leaderRevision) onOutdated();
 	}
 
 	/**
-	 * Catches up on a batch that could not be applied, for example because the parts of a restored snapshot could not be
-	 * read.
+	 * Reads the log from etcd again, to apply a batch that could not be applied before (for example, because the parts of
+	 * a restored snapshot could not be read). After a failure, pauses before it returns.
 	 */
 	async #catchUp(): Promise<void> {
 		const { replica, clock } = this.#options;

@@ -1,13 +1,19 @@
 import { assert } from "../../lib/errors.ts";
 
-/** A group of entries that are written in one transaction. The batch's key contains the index of its first entry. */
+/**
+ * A group of log entries that are written to etcd in one transaction, under one key. The key ends with the index of the
+ * first entry.
+ */
 export interface Batch {
 	/** Random, so that a leader recognises its own batch after a retry. */
 	readonly id: string;
 	/** ID of the batch before this one, so that readers notice missing and replaced batches. */
 	readonly previous: string;
 	readonly firstIndex: number;
-	/** Stored explicitly, because a restored snapshot can skip indexes. */
+	/**
+	 * The index of the last entry. It cannot be derived from the number of entries, because a restored snapshot can skip
+	 * indexes.
+	 */
 	readonly lastIndex: number;
 	readonly entries: readonly BatchEntry[];
 }
@@ -19,13 +25,14 @@ export interface BatchEntry {
 }
 
 const idBytes = 8;
-/** A batch's header holds both IDs and the last index. */
+/** A batch's header holds its ID, the previous batch's ID, and the last index (8 bytes). */
 const headerBytes = 2 * idBytes + 8;
-/** An entry's header holds its type and length. */
+/** An entry's header holds its type (1 byte) and its length (4 bytes). */
 const entryHeaderBytes = 5;
 
 export const batchIdBytes = idBytes;
 
+/** Encodes a batch as its header, followed by the header and the data of each entry. */
 export function encodeBatch({ id, previous, lastIndex, entries }: Omit<Batch, "firstIndex">): Uint8Array {
 	const size = entries.reduce((sum, { data }) => sum + entryHeaderBytes + data.length, headerBytes);
 	const encoded = new Uint8Array(size);

@@ -8,8 +8,8 @@ import { encodeRecord, type Keys } from "./layout.ts";
 /** The leader trusts its lease for only this fraction of the time that etcd granted, because clocks drift. */
 const trustedShare = 0.99;
 /**
- * The leader also stops trusting its lease this much earlier, to allow for responses that have been read but not yet
- * sent.
+ * The leader also stops trusting its lease this much earlier, so that responses that it prepared as the leader are sent
+ * before the lease really expires.
  */
 const marginMs = 250;
 /** How long to wait before retrying a failed renewal or election. */
@@ -37,15 +37,19 @@ interface ElectionOptions {
 	readonly clock: Clock;
 	readonly random: Random;
 	readonly logger: Logger;
-	/** Resolves when this server can take part in the election, which is once no earlier batch has an unknown outcome. */
+	/**
+	 * Resolves when this server can take part in the election: once the outcome of every batch that it sent as an earlier
+	 * leader is known.
+	 */
 	readonly ready: () => Promise<void>;
 	readonly onWon: (term: Term) => void;
 	readonly onLost: () => void;
 }
 
 /**
- * Makes this server the leader if the `leader` key does not exist, and keeps renewing the lease that the key is
- * attached to.
+ * Runs this server's part of the leader election. The leader is the server that created the `leader` key in etcd. The
+ * key is attached to a lease, which the leader keeps renewing; if the leader fails, the lease expires, etcd deletes the
+ * key, and the other servers race to create it again.
  */
 export class Election {
 	readonly #options: ElectionOptions;
@@ -61,6 +65,7 @@ export class Election {
 	#isClosed = false;
 	/** The last error that was logged as a warning. */
 	#lastLoggedError = "";
+	/** No election attempt starts before this time. */
 	#waitUntilMs = Number.NEGATIVE_INFINITY;
 
 	constructor(options: ElectionOptions) {
@@ -83,9 +88,9 @@ export class Election {
 	}
 
 	/**
-	 * Resumes this server's previous term if the `leader` key still has this creation revision. After an outage, etcd
-	 * resets existing leases to their full TTL, so the other servers would otherwise have to wait for this one to expire.
-	 * Never throws.
+	 * Resumes this server's previous term if the `leader` key still has this creation revision. This speeds up recovery
+	 * from an etcd outage: etcd then resets existing leases to their full TTL, so there would be no leader until this
+	 * server's old lease expired. Never throws.
 	 */
 	async resume(revision: number): Promise<void> {
 		const previous = this.#previous;
@@ -98,6 +103,9 @@ export class Election {
 		});
 	}
 
+	/**
+	 * Runs an election attempt, unless one is running, attempts are delayed, or this server is the leader or has closed.
+	 */
 	async #attempt(action: () => Promise<void>): Promise<void> {
 		const isHeldBack = this.#options.clock.monotonicMs() < this.#waitUntilMs;
 		if (this.#currentAttempt !== undefined || this.#isClosed || this.#term !== undefined || isHeldBack) return;
@@ -135,7 +143,8 @@ export class Election {
 	}
 
 	/**
-	 * Records which server should become the next leader, so that the others hold back. Fails with the client's errors.
+	 * Records in the `leader` key which server should become the next leader, so that the other servers delay their
+	 * attempts. Fails with the etcd client's errors.
 	 */
 	async nameSuccessor(successor: string): Promise<void> {
 		const { self, client, keys } = this.#options;
@@ -168,6 +177,7 @@ export class Election {
 		await this.resign();
 	}
 
+	/** Obtains a lease and tries to create the `leader` key with it. Revokes the lease again if that does not succeed. */
 	async #win(): Promise<void> {
 		const { client, clock, random, leaseMs, logger } = this.#options;
 		const lease = randomLeaseId(random);
@@ -192,7 +202,10 @@ export class Election {
 		this.#options.onWon(term);
 	}
 
-	/** Creates the `leader` key. Returns its creation revision, or undefined if another server is the leader. */
+	/**
+	 * Creates the `leader` key, retrying until `untilMs` while etcd is unreachable. Returns the key's creation revision,
+	 * or undefined if another server is the leader or the time ran out.
+	 */
 	async #claim(lease: number, untilMs: number): Promise<number | undefined> {
 		const { self, client, keys, clock } = this.#options;
 		const value = encodeRecord({ id: self.id, address: self.address });
@@ -240,7 +253,7 @@ export class Election {
 		this.#renewal = this.#options.clock.after(pauseMs, () => void this.#renew());
 	}
 
-	/** Never throws. */
+	/** Renews the lease. Steps down if it has expired, and tries again soon if the call fails. Never throws. */
 	async #renew(): Promise<void> {
 		const { client, clock, logger } = this.#options;
 		const term = this.#term;
@@ -265,6 +278,7 @@ export class Election {
 	}
 }
 
+/** Returns how long the leader relies on a lease that etcd granted for this many seconds. */
 function trustedMs(seconds: number): number {
 	return seconds * 1000 * trustedShare - marginMs;
 }

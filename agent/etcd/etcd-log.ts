@@ -26,7 +26,7 @@ import { encodeRestore } from "./restore-entry.ts";
 import { Snapshots } from "./snapshots.ts";
 import { SpaceMonitor } from "./space.ts";
 
-/** How often to check whether another server has taken over. */
+/** How often to check whether another server has taken over during a leadership transfer. */
 const transferPollMs = 20;
 
 /** Maximum size of a command. etcd rejects requests larger than 1.5 MiB. */
@@ -76,7 +76,14 @@ export interface EtcdStats {
 	readonly snapshotBytes: number;
 }
 
-/** A replicated log stored in an etcd cluster. Every acknowledged write is durable on a quorum of etcd's members. */
+/**
+ * A replicated log that is stored in an etcd cluster, as an alternative to the built-in Raft. Every acknowledged write
+ * is durable on a quorum of etcd's members.
+ *
+ * This class connects the parts: `Election` makes this server the leader, `Appender` writes the leader's proposals,
+ * `Follower` watches etcd for new batches and leaders, `Replica` applies the batches to the state, and `Snapshots`
+ * compacts the log.
+ */
 export class EtcdLog<Result> implements ReplicatedLog<Result> {
 	readonly #options: EtcdLogOptions<Result>;
 	readonly #keys: Keys;
@@ -88,7 +95,7 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 	readonly #space: SpaceMonitor;
 	#role: "new" | "running" | "stopped" | "failed" = "new";
 	#failure: DiscoError | undefined;
-	/** The term for which `onLeading(true)` was called. */
+	/** The current term, once this server has applied all earlier entries and called `onLeading(true)`. */
 	#established: Term | undefined;
 	#overdueTimer: Timer | undefined;
 	#closing: Promise<void> | undefined;
@@ -175,7 +182,7 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 	async propose(command: Uint8Array): Promise<Committed<Result>> {
 		assertEntrySize(command, etcdEntryBytesMax);
 		this.#assertRunning();
-		// The lease expires by the clock, possibly before its timer has fired and stopped the appender.
+		// Check the term here too, because the lease may have expired before its timer has fired and stopped the appender.
 		if (this.#election.term === undefined) throw noLeader();
 		return this.#appender.propose({ type: "command", data: command });
 	}
@@ -222,6 +229,7 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 		this.#election.holdBack(successorHeadStartMs);
 		await this.#election.resign();
 
+		// Wait for the next leader, and check that it is the requested one.
 		const untilMs = clock.monotonicMs() + successorHeadStartMs;
 		while (clock.monotonicMs() < untilMs) {
 			const leader = this.leader();

@@ -9,7 +9,10 @@ import type { Term } from "./election.ts";
 import { decodeHead, decodeRecord, type Keys, type LeaderRecord, type Position, type SnapshotHead } from "./layout.ts";
 import type { Replica } from "./replica.ts";
 
-/** How often to read the log's head and the `leader` key. This also shows whether etcd is reachable. */
+/**
+ * How often to read the log's head (the position of its last entry) and the `leader` key. This also shows whether etcd
+ * is reachable.
+ */
 const pollIntervalMs = 1_000;
 /** How long to wait before retrying after a failure. */
 const retryMs = 200;
@@ -25,7 +28,10 @@ interface FollowerOptions {
 	readonly term: () => Term | undefined;
 	/** Called when there is no leader. */
 	readonly onNoLeader: () => void;
-	/** Called with the creation revision of the `leader` key, while this server is not the leader. */
+	/**
+	 * Called with the creation revision of the `leader` key whenever a poll finds that key while this server is not the
+	 * leader.
+	 */
 	readonly onLeader: (revision: number) => void;
 	/** Called before `onNoLeader` when the leader has resigned in favour of another server. */
 	readonly onSuccessor: (id: string) => void;
@@ -37,8 +43,8 @@ interface FollowerOptions {
 }
 
 /**
- * Tracks the log and the leader in etcd. A watch reports changes immediately, and a poll every second finds whatever
- * the watch missed.
+ * Tracks the log and the leader in etcd, and passes new batches to the replica. A watch reports changes immediately,
+ * and a poll every second finds whatever the watch missed. The leader polls too, to notice when it has been replaced.
  */
 export class Follower {
 	readonly #options: FollowerOptions;
@@ -51,6 +57,7 @@ export class Follower {
 	#snapshot: SnapshotHead | undefined;
 	#term = 0;
 	#lastIndex = 0;
+	/** When the last successful poll was sent. */
 	#contactMs: number;
 	#isReachable = true;
 	#isRefused = false;
@@ -87,6 +94,7 @@ export class Follower {
 		return this.#lastIndex;
 	}
 
+	/** The time that has passed since the last successful poll. */
 	get lastContactMs(): number {
 		return this.#options.clock.monotonicMs() - this.#contactMs;
 	}
@@ -112,15 +120,15 @@ export class Follower {
 		this.#stopWatch();
 	}
 
-	/** Called when this server stops being the leader. */
+	/** Called when this server stops being the leader. Polls immediately, which also restarts the watch. */
 	follow(): void {
 		this.#timer?.cancel();
 		void this.#run();
 	}
 
 	/**
-	 * Resolves once `term` is confirmed to have been current at some point after this call, and all earlier writes are
-	 * applied.
+	 * Confirms with etcd that `term` was still current at some point after this call, and applies all writes up to that
+	 * point. Fails with `NO_LEADER` if the term has ended.
 	 */
 	async verify(term: Term): Promise<void> {
 		const { replica } = this.#options;
@@ -147,6 +155,7 @@ export class Follower {
 			// If this server's term has changed in the meantime, the result may be stale.
 			if (this.#isClosed || ownTerm !== term()) return this.#runAfter(0);
 
+			// The log in etcd is behind or differs from what this server has applied, for example after a restore of etcd.
 			const isOutdated = head.index < before.index || (head.index === before.index && head.batch !== before.batch);
 			if (ownTerm !== undefined) {
 				if (isOutdated || leaderRevision !== ownTerm.revision) onOutdated();
@@ -164,7 +173,10 @@ export class Follower {
 		this.#runAfter(pauseMs);
 	}
 
-	/** Logs an error. One that needs an operator's attention is logged only once. */
+	/**
+	 * Logs an error. Retryable errors are logged at the debug level. Others need an operator's attention, so they are
+	 * logged as errors, but not repeatedly.
+	 */
 	#report(error: unknown): void {
 		const { logger } = this.#options;
 		const message = errorMessage(error);
@@ -181,7 +193,8 @@ export class Follower {
 	}
 
 	/**
-	 * Reads the leader and the log's head at some point after this call. Callers share a poll that has not started yet.
+	 * Reads the leader and the log's head at some point after this call. Callers share a poll that has not started yet,
+	 * but never one that is already running, because its result could predate their call.
 	 */
 	#poll(): Promise<PollResult> {
 		this.#nextPoll ??= this.#polls.run(() => {
@@ -255,13 +268,15 @@ export class Follower {
 
 		const { client, keys, logger } = this.#options;
 		this.#cancelWatch = client.watch(
+			// `leader` sorts directly before `log/`, so one range covers both the leader and the batches.
 			{ key: keys.leader, rangeEnd: keys.batchesEnd, fromRevision },
 			{
 				changed: (changes) => {
 					try {
 						for (const change of changes) this.#handleChange(change);
 					} catch (error) {
-						// Another program has written under our prefix. The next poll determines whether the log is damaged.
+						// A value could not be decoded, so another program has written under our prefix. The next poll determines
+						// whether the log is damaged.
 						this.#report(error);
 					}
 				},

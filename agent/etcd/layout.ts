@@ -9,20 +9,28 @@ const encoder = new TextEncoder();
 
 /** The etcd keys that the log uses under its prefix. */
 export interface Keys {
+	/** Holds the `Format`, which identifies the owner and the layout of the data. */
 	readonly format: string;
+	/** Holds the `Position` of the log's last entry. */
 	readonly head: string;
+	/** Holds the `LeaderRecord`. It exists only while there is a leader. */
 	readonly leader: string;
+	/** Holds the `SnapshotHead` of the newest snapshot. */
 	readonly snapshotHead: string;
 	/** Returns the key of the batch that starts at this index. */
 	batch(index: number): string;
 	/** The first key after all batches. */
 	readonly batchesEnd: string;
-	/** Returns the key prefix of a snapshot's parts or, without a name, of all snapshots. */
+	/**
+	 * Returns the key prefix of a snapshot's parts or, without a name, of all snapshots. Snapshots are stored in parts
+	 * because etcd limits the size of a request.
+	 */
 	parts(name?: string): string;
 	part(name: string, number: number): string;
 }
 
 export function createKeys(prefix: string): Keys {
+	// Pad numbers, so that keys sort in numeric order.
 	const digits = (value: number) => String(value).padStart(16, "0");
 	const parts = (name?: string) => `${prefix}snapshot/${name === undefined ? "" : `${name}/`}`;
 	return {
@@ -37,12 +45,15 @@ export function createKeys(prefix: string): Keys {
 	};
 }
 
-/** Returns the end of the range of keys that begin with `start`, which must end with a slash. */
+/**
+ * Returns the end of the range of keys that begin with `start`, which must end with a slash. It replaces the slash with
+ * `0`, the next character in ASCII.
+ */
 export function prefixRangeEnd(start: string): string {
 	return `${start.slice(0, -1)}0`;
 }
 
-/** The end of the log, or of a snapshot. */
+/** A position in the log, such as the end of the log or the last entry that a snapshot covers. */
 export interface Position {
 	/** Index of the last entry. */
 	readonly index: number;
@@ -61,7 +72,10 @@ export function decodeHead(value: Uint8Array): Position {
 
 /** The value of the `leader` key. */
 export interface LeaderRecord extends Peer {
-	/** The server that should take over, set when the leader resigns. The others wait before they try. */
+	/**
+	 * The server that should take over, set just before the leader resigns. The other servers delay their election
+	 * attempts.
+	 */
 	readonly successor?: string;
 }
 

@@ -3,7 +3,7 @@ import type { EtcdClient } from "./client/index.ts";
 import { checkFormat, encodeHead, encodeRecord, type Keys, layoutVersion } from "./layout.ts";
 import { emptyLogPosition } from "./replica.ts";
 
-/** Number of etcd members to try when a call is rejected. */
+/** Maximum number of attempts for a call that etcd rejects. */
 const attemptsMax = 3;
 
 /**
@@ -20,6 +20,7 @@ export async function prepareLog(
 	} = await retryIfRefused(() => client.transact({ success: [get] }));
 	if (format !== undefined) return checkFormat(format.value, { prefix, datacenter });
 
+	// Create the log. If another server has just done so, the comparison fails, and its format is checked instead.
 	const { succeeded, read } = await retryIfRefused(() =>
 		client.transact({
 			compare: [
@@ -38,7 +39,10 @@ export async function prepareLog(
 	if (!succeeded && existingFormat !== undefined) checkFormat(existingFormat.value, { prefix, datacenter });
 }
 
-/** Retries a rejected call, because the next member may accept it: a single member may have the wrong certificate. */
+/**
+ * Retries a call that etcd rejected with `ETCD_REFUSED`. The cause may be limited to one member, such as a wrong
+ * certificate, and the next member may accept the call.
+ */
 async function retryIfRefused<Value>(call: () => Promise<Value>): Promise<Value> {
 	for (let attempt = 1; ; attempt++)
 		try {

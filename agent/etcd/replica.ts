@@ -15,7 +15,7 @@ const readTimeoutMs = 5_000;
 /** Maximum number of batches waiting to be applied. Additional ones are dropped and read again later. */
 const waitingBatchesMax = 64;
 
-/** The position of an empty log. Index 1 is reserved to match Raft, whose log starts with an internal entry. */
+/** The position of an empty log. The first entry gets index 2, as in Raft, where index 1 is an internal entry. */
 export const emptyLogPosition: Position = { index: 1, batch: "0000000000000000" };
 
 /**
@@ -31,8 +31,8 @@ interface ReplicaOptions<Result> {
 	/** Called after each batch that was applied. */
 	readonly onApplied: (batch: Batch, outcomes: Outcomes<Result>) => void;
 	/**
-	 * Called when a snapshot replaces the state because the log does not continue from this server's position. `isOlder`
-	 * means that etcd was restored from a backup.
+	 * Called when a snapshot is about to replace the state because the log does not continue from this server's position.
+	 * `isOlder` means that the snapshot is not ahead of that position, which happens if etcd was restored from a backup.
 	 */
 	readonly onReload: (position: Position, isOlder: boolean) => void;
 	/** Called when the state machine cannot apply an entry. From then on, the state no longer follows the log. */
@@ -65,7 +65,7 @@ export class Replica<Result> {
 		return this.#position;
 	}
 
-	/** Index of the newest entry that refers to the parts of a restored snapshot, or 0. */
+	/** Index of the newest applied entry that restores a snapshot, or 0. */
 	get lastRestoreIndex(): number {
 		return this.#lastRestoreIndex;
 	}
@@ -88,11 +88,12 @@ export class Replica<Result> {
 	/** Applies everything in the log. Fails with `LOG_MISSING`, `LOG_FAILED`, or one of the client's errors. */
 	catchUp(): Promise<void> {
 		return this.#tasks.run(async () => {
-			while (!(await this.#readNext()));
+			let isCaughtUp = false;
+			while (!isCaughtUp) isCaughtUp = await this.#readNext();
 		});
 	}
 
-	/** Captures the state between two batches. */
+	/** Takes a snapshot of the state between two batches, and returns it with the position that it covers. */
 	capture(): Promise<{ readonly position: Position; readonly pieces: Iterable<Uint8Array> }> {
 		return this.#tasks.run(async () => {
 			const { machine } = this.#options;
@@ -105,14 +106,16 @@ export class Replica<Result> {
 		return firstIndex === this.#position.index + 1 && previous === this.#position.batch;
 	}
 
-	/** Reads and applies the next batches. Returns true if there are none. */
+	/**
+	 * Reads and applies the next few batches. Returns true if there were none, which means that the state is up to date.
+	 */
 	async #readNext(): Promise<boolean> {
 		const { client, keys, clock } = this.#options;
 		const { index, batch: id } = this.#position;
 		const log = { key: keys.batch(index + 1), rangeEnd: keys.batchesEnd, limit: batchesPerCall };
 
 		const {
-			read: [[found] = [], batches = []],
+			read: [[headKey] = [], batches = []],
 		} = await client.transact(
 			{
 				success: [
@@ -123,20 +126,24 @@ export class Replica<Result> {
 			{ timeoutMs: readTimeoutMs },
 		);
 
-		if (found === undefined)
+		if (headKey === undefined)
 			throw new DiscoError("LOG_MISSING", `the key ${keys.head} was deleted from etcd; restore a backup of etcd`);
-		const head = decodeHead(found.value);
+		const head = decodeHead(headKey.value);
 		if (head.index === index && head.batch === id) return true;
 
 		const next = batches.map(({ key, value }) => decodeBatch(key, value));
-		if (next[0] === undefined || !this.#follows(next[0])) await this.#reload();
-		else
-			for (const batch of next) {
-				// A batch is missing in between. The next call finds out why.
-				if (!this.#follows(batch)) break;
-				await this.#apply(batch);
-				await pause(0, clock);
-			}
+		const continuesHere = next[0] !== undefined && this.#follows(next[0]);
+		if (!continuesHere) {
+			await this.#reload();
+			return false;
+		}
+
+		for (const batch of next) {
+			// Stop at a gap. The next call then starts at the gap, and reloads the state or reports the damage.
+			if (!this.#follows(batch)) break;
+			await this.#apply(batch);
+			await pause(0, clock);
+		}
 
 		return false;
 	}
@@ -158,7 +165,8 @@ export class Replica<Result> {
 		const snapshot = found === undefined ? undefined : decodeRecord<SnapshotHead>(found.value);
 		const { index, batch } = snapshot ?? emptyLogPosition;
 
-		// If etcd was restored from a backup, it no longer has this server's last batch.
+		// There are two normal reasons for the gap: a newer snapshot has replaced the batches, or etcd was restored from a
+		// backup, in which case it no longer has this server's last batch. If neither applies, the log is damaged.
 		const isInLog = this.#lastKey !== undefined && last && decodeBatch(last.key, last.value).id === previous.batch;
 		const isSnapshotCurrent = index === previous.index && batch === previous.batch;
 		if (isSnapshotCurrent || (isInLog === true && index <= previous.index))
@@ -186,6 +194,7 @@ export class Replica<Result> {
 
 		for (const { type, data } of batch.entries) {
 			index++;
+			// The state machine may finish a large command in the background. Wait for that before applying the next one.
 			if (completed !== undefined) await completed;
 			if (type === "restore") outcomes.push(await this.#applyRestore(batch.lastIndex, data));
 			else outcomes.push({ index, result: this.#applyCommand(index, data) });
@@ -223,8 +232,9 @@ export class Replica<Result> {
 	}
 
 	/**
-	 * Restores the state machine. If it rejects the snapshot, as it then does on every server, returns its error. Fails
-	 * with the client's errors, in which case the state is unchanged.
+	 * Restores the state machine from a snapshot's parts. If the state machine rejects the snapshot, returns its error
+	 * instead of throwing it, because every server gets the same result. Throws the etcd client's errors if reading the
+	 * parts fails; the state is then unchanged.
 	 */
 	async #restore(
 		parts: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
@@ -245,7 +255,8 @@ export class Replica<Result> {
 			await this.#options.machine.restore(pieces(), options);
 			return undefined;
 		} catch (error) {
-			// Newer servers have accepted this snapshot, so this server must not continue with a different state.
+			// With `DATA_NEWER`, servers with a newer version have accepted this snapshot, so this server must stop rather
+			// than continue with a different state.
 			if (errorCode(error) === "DATA_NEWER") this.#options.onFailed(error as DiscoError);
 			else if (!hasReadFailed && error instanceof DiscoError) return error;
 			throw error;

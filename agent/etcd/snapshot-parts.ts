@@ -38,8 +38,9 @@ function partsMissing(name: string): DiscoError {
 }
 
 /**
- * Reads a snapshot's parts. With `revision`, reads them as of that revision, so that a later deletion does not matter
- * until etcd compacts. Fails with `SNAPSHOT_REPLACED` or one of the client's errors.
+ * Reads a snapshot's parts. With `revision`, reads them as they were at that revision, so that they can still be read
+ * if they are deleted meanwhile, unless etcd compacts its history. Fails with `SNAPSHOT_REPLACED` or one of the etcd
+ * client's errors.
  */
 export async function* readParts(
 	{ client, keys }: { readonly client: EtcdClient; readonly keys: Keys },

@@ -48,7 +48,10 @@ interface UploadedParts extends Pick<RestoreEntry, "name" | "partCount"> {
 export class Snapshots {
 	readonly #options: SnapshotsOptions;
 	#bytesSinceSnapshot = 0;
-	/** Runs snapshots and restores one at a time, because each snapshot deletes all other parts. */
+	/**
+	 * Runs snapshots and restores one at a time, because committing a snapshot deletes the parts of all other snapshots,
+	 * including one that is still being uploaded.
+	 */
 	readonly #tasks = new InOrder();
 	#isTaking = false;
 	#retryAtMs = Number.NEGATIVE_INFINITY;
@@ -70,11 +73,11 @@ export class Snapshots {
 		const leadership = term();
 		if (leadership === undefined || this.#isTaking) return;
 
-		const lastIndex = Math.max(this.#takenIndex, newestIndex());
-		const isDue =
-			replica.position.index - lastIndex >= snapshotAfterEntries ||
-			this.#bytesSinceSnapshot >= snapshotAfterBytes ||
-			replica.lastRestoreIndex > lastIndex;
+		const snapshotIndex = Math.max(this.#takenIndex, newestIndex());
+		const hasManyEntries = replica.position.index - snapshotIndex >= snapshotAfterEntries;
+		const hasManyBytes = this.#bytesSinceSnapshot >= snapshotAfterBytes;
+		const wasRestored = replica.lastRestoreIndex > snapshotIndex;
+		const isDue = hasManyEntries || hasManyBytes || wasRestored;
 		if (!isDue || clock.monotonicMs() < this.#retryAtMs) return;
 
 		this.#isTaking = true;
@@ -85,14 +88,17 @@ export class Snapshots {
 			});
 	}
 
-	/** Called when a snapshot has replaced the state. The new state may be older, if etcd was restored from a backup. */
+	/**
+	 * Called when a snapshot has replaced the state. Forgets the last snapshot that this server wrote, because it may no
+	 * longer exist if etcd was restored from a backup.
+	 */
 	reloaded(): void {
 		this.#takenIndex = 0;
 	}
 
 	/**
-	 * Uploads a foreign snapshot, and passes the entry that refers to it to `append`. No snapshot is taken in the
-	 * meantime.
+	 * Uploads a snapshot that an operator is restoring, and passes the log entry that refers to it to `append`. No other
+	 * snapshot is taken in the meantime.
 	 */
 	restore<Value>(snapshot: ForeignSnapshot, append: (entry: RestoreEntry) => Promise<Value>): Promise<Value> {
 		return this.#tasks.run(async () => {
@@ -128,6 +134,10 @@ export class Snapshots {
 		}
 	}
 
+	/**
+	 * Writes the pieces to etcd as the parts of a snapshot with a new random name. After each part, awaits `giveWay`,
+	 * which lets other work run.
+	 */
 	async #upload(pieces: Iterable<Uint8Array>, term: Term, giveWay?: () => Promise<void>): Promise<UploadedParts> {
 		const { random, keys, client } = this.#options;
 		const name = toHex(random.bytes(8));
@@ -154,10 +164,14 @@ export class Snapshots {
 		return { name, partCount, sizeBytes };
 	}
 
-	/** Makes this the newest snapshot, and deletes all other parts and the log before it. */
+	/**
+	 * Makes this the newest snapshot. Deletes the parts of all other snapshots, and the log entries that it covers,
+	 * except for a few trailing ones.
+	 */
 	async #commit(head: SnapshotHead, term: Term): Promise<void> {
 		const { keys, replica, trailingEntries = trailingEntriesDefault } = this.#options;
-		// Keep no trailing entries if one of them restores a snapshot, because it needs parts that are deleted here.
+		// Keep no trailing entries if one of them restores a snapshot, because that entry needs parts that are deleted
+		// here.
 		const keptEntries = replica.lastRestoreIndex > head.index - trailingEntries ? 0 : trailingEntries;
 		const allPartsPrefix = keys.parts();
 		const ownPartsPrefix = keys.parts(head.name);

@@ -4,7 +4,10 @@ import type { Logger } from "../../lib/log/index.ts";
 import type { EtcdClient, EtcdStatus } from "./client/index.ts";
 
 const pollIntervalMs = 10_000;
-/** etcd rejects writes when its database reaches the quota, which is 2 GB by default. */
+/**
+ * The database size at which to warn. etcd rejects writes when its database reaches the quota, which is 2 GB by
+ * default.
+ */
 const warnBytes = 1_500_000_000;
 const unknownStatus: EtcdStatus = { version: "", databaseBytes: 0, hasNoSpace: false };
 
@@ -30,7 +33,7 @@ export class SpaceMonitor {
 		this.#timer?.cancel();
 	}
 
-	/** Never throws. */
+	/** Reads etcd's status, reports any change, and schedules the next poll. Never throws. */
 	async #poll(): Promise<void> {
 		const { client, clock, logger } = this.#options;
 		try {
@@ -44,8 +47,8 @@ export class SpaceMonitor {
 	}
 
 	/**
-	 * Warns once that the status is unavailable: etcd 3.5.28 to 3.5.31 and 3.6.0 to 3.6.11 show it only to the `root`
-	 * role.
+	 * Warns once that this user may not read etcd's status. etcd 3.5.28 to 3.5.31 and 3.6.0 to 3.6.11 show it only to the
+	 * `root` role.
 	 */
 	#reportRefusal(): void {
 		if (!this.#isRefused)

@@ -5,17 +5,25 @@ import { type Batch, decodeBatch, encodeBatch } from "./batch.ts";
 import type { EtcdClient, Transaction, TransactionResult } from "./client/index.ts";
 import { decodeHead, encodeHead, type Keys, type Position } from "./layout.ts";
 
-/** Timeouts of successive attempts. etcd may need seconds on a slow disk. */
+/**
+ * The timeouts of successive attempts; the last one applies to all later attempts. etcd may need seconds on a slow
+ * disk.
+ */
 const timeoutsMs = [1_000, 2_000, 4_000] as const;
+/** The pause between attempts grows by this much each time, up to ten times this value. */
 const pauseMs = 50;
 
-/** The error code after which an attempt may have been executed, or may still be. */
+/**
+ * After an error with this code, the outcome of the attempt is unknown: etcd may have executed it, or may still do so.
+ */
 const uncertainOutcomeCode = "ETCD_UNREACHABLE";
 
 /**
- * Writes a batch in one transaction, retrying until the outcome is certain. Returns undefined if the batch is in the
- * log. Otherwise returns the error for its callers; `NO_LEADER` and `LOG_UNAVAILABLE` mean that it is not in the log
- * and never will be.
+ * Writes a batch in one transaction, retrying until the outcome is certain. The write succeeds only if the log still
+ * ends at `expectedHead` and the `leader` key still has `leaderRevision`.
+ *
+ * Returns undefined if the batch is in the log. Otherwise returns the error for the callers that proposed its entries;
+ * `NO_LEADER` and `LOG_UNAVAILABLE` mean that it is not in the log and never will be.
  */
 export async function writeBatch(
 	{ client, keys, clock }: { readonly client: EtcdClient; readonly keys: Keys; readonly clock: Clock },
@@ -36,6 +44,7 @@ export async function writeBatch(
 			if (succeeded) return undefined;
 			return interpretFailedComparison(batch, { leaderRevision, read });
 		} catch (error) {
+			// A rejection is final only if no earlier attempt is uncertain, because such an attempt may still succeed.
 			if (errorCode(error) === uncertainOutcomeCode) isUncertain = true;
 			else if (!isUncertain) return rejectedWriteError(error);
 			await pause(attempt === 0 ? 0 : pauseMs * Math.min(attempt, 10), clock);
@@ -73,9 +82,11 @@ function interpretFailedComparison(
 	if (found !== undefined && decodeBatch(found.key, found.value).id === batch.id) return undefined;
 
 	const index = head === undefined ? 0 : decodeHead(head.value).index;
-	// The log was trimmed, or etcd was restored from a backup.
+	// The log has passed the batch's index, but has no batch there: the log was trimmed, or etcd was restored from a
+	// backup. Either way, the batch may have been written, so report an unknown outcome.
 	if (found === undefined && index >= batch.firstIndex) return leadershipLost();
-	// Once a term has ended, no transaction that is conditional on it can succeed, so delayed attempts fail as well.
+	// If the term has ended, no delayed attempt can succeed either, because each is conditional on the term. The batch
+	// was then definitely not written, which `noLeader` reports. Otherwise, the outcome is unknown.
 	return leader?.createRevision === leaderRevision ? leadershipLost() : noLeader();
 }
 

@@ -12,11 +12,12 @@ const shortTextMax = 48;
 /** Reusable arrays for the character codes of a short string that is being read, one for each length. */
 const codesByLength = Array.from({ length: shortTextMax + 1 }, (_, length) => Array.from({ length }, () => 0));
 /**
- * `ByteWriter.take` copies results up to this size into a shared block, because allocating memory for each command
- * takes as long as encoding it.
+ * `ByteWriter.take` copies results up to this size into a shared block of memory, because a separate allocation for
+ * each command would take as long as encoding the command.
  */
 const sharedBytesMax = 1024;
 const blockBytes = 16 * 1024;
+/** The current shared block, and how much of it is in use. */
 let block = new ArrayBuffer(0);
 let usedBytes = 0;
 
@@ -60,7 +61,7 @@ export class ByteWriter {
 	uint64(value: bigint): void {
 		this.#grow(8);
 		const end = this.#length + 8;
-		// Avoid creating a view for 0, because most keys have no flags.
+		// Write 0 directly, without creating a `DataView`. These values are the flags of KV entries, which are usually 0.
 		if (value === 0n) for (let at = this.#length; at < end; at++) this.#bytes[at] = 0;
 		else new DataView(this.#bytes.buffer).setBigUint64(this.#length, value);
 		this.#length = end;
@@ -68,11 +69,12 @@ export class ByteWriter {
 
 	/** Writes a string as UTF-8, prefixed with its length in bytes. */
 	text(value: string): void {
+		// Make room for the worst case: 3 bytes of UTF-8 for each UTF-16 code unit, plus the length prefix.
 		this.#grow(value.length * 3 + 10);
 		if (value.length <= shortTextMax && this.#shortText(value)) return;
 
-		// Most strings are shorter than 128 bytes, so their length fits into one byte. Leave room for it and encode in
-		// place.
+		// Most strings are shorter than 128 bytes, so their length fits into one byte. Leave room for that byte and encode
+		// in place. If the length needs more bytes, move the string afterwards.
 		const at = this.#length;
 		const { written } = encoder.encodeInto(value, this.#bytes.subarray(at + 1));
 
@@ -105,6 +107,7 @@ export class ByteWriter {
 		this.raw(value);
 	}
 
+	/** Writes bytes without a length prefix. */
 	raw(value: Uint8Array): void {
 		this.#grow(value.length);
 		this.#bytes.set(value, this.#length);
@@ -112,8 +115,8 @@ export class ByteWriter {
 	}
 
 	/**
-	 * Returns a copy of everything written so far. Small copies share a block of memory, so the log should not keep
-	 * individual ones for long.
+	 * Returns a copy of everything written so far. Small copies share a block of memory, and keeping any one of them
+	 * keeps the whole block alive, so callers should not hold on to individual ones for long.
 	 */
 	take(): Uint8Array {
 		const length = this.#length;
@@ -139,6 +142,7 @@ export class ByteWriter {
 		this.#length = 0;
 	}
 
+	/** Enlarges the buffer if necessary, so that `count` more bytes fit. */
 	#grow(count: number): void {
 		const needed = this.#length + count;
 		if (needed <= this.#bytes.length) return;
@@ -165,6 +169,7 @@ export class ByteReader {
 		return this.#bytes[this.#advance(1)] as number;
 	}
 
+	/** Reads a varint. */
 	number(): number {
 		let value = 0;
 		for (let scale = 1; scale <= 2 ** 49; scale *= 0x80) {
@@ -178,7 +183,8 @@ export class ByteReader {
 	uint64(): bigint {
 		const from = this.#advance(8);
 		const bytes = this.#bytes;
-		// Flags are almost always 0, which needs neither a view nor a new BigInt.
+		// These values are the flags of KV entries, which are almost always 0. That case needs neither a `DataView` nor a
+		// new BigInt.
 		let at = from;
 		while (at < from + 8 && bytes[at] === 0) at++;
 		return at === from + 8 ? 0n : new DataView(bytes.buffer, bytes.byteOffset + from).getBigUint64(0);
@@ -203,13 +209,17 @@ export class ByteReader {
 		return String.fromCharCode(...codes);
 	}
 
-	/** Returns a copy, so that the source buffer can be freed. (A Buffer's `slice` would not copy.) */
+	/**
+	 * Reads length-prefixed bytes. Returns a copy, so that the source buffer can be freed. (A Buffer's `slice` would not
+	 * copy.)
+	 */
 	bytes(): Uint8Array {
 		const length = this.number();
 		const from = this.#advance(length);
 		return copyForStorage(this.#bytes.subarray(from, from + length));
 	}
 
+	/** Moves past `count` bytes, and returns the offset at which they start. */
 	#advance(count: number): number {
 		if (count > this.leftBytes) throw new DiscoError("BYTES_CUT_SHORT", "the data ends in the middle of a value");
 		const at = this.#at;

@@ -26,9 +26,11 @@ import { decodeTxnOperations, encodeTxnOperations } from "./txn-encoding.ts";
  */
 export const dataFormat = 4;
 
-/** A state change that goes through the replicated log. */
+/**
+ * A state change that goes through the replicated log. `origin` records the change's author and time; only changes that
+ * have one appear in the timeline.
+ */
 export type Command =
-	/** Only changes with an `origin` appear in the timeline. */
 	| { readonly kind: "register"; readonly registration: Registration; readonly origin?: WriteOrigin }
 	| { readonly kind: "deregister"; readonly deregistration: Deregistration; readonly origin?: WriteOrigin }
 	| { readonly kind: "kv"; readonly write: KvWrite; readonly origin?: WriteOrigin }
@@ -44,11 +46,11 @@ export type Command =
 	| { readonly kind: "autopilot"; readonly content: AutopilotContent & WithLostServers; readonly index?: number }
 	| { readonly kind: "txn"; readonly operations: readonly TxnOperation[]; readonly origin?: WriteOrigin }
 	/**
-	 * Sets the history rules or, with `kept`, prunes the oldest revisions and tombstones instead. Versions up to 0.2.0
-	 * ignore `kept`, so `rules` must then be the current rules.
+	 * Sets the KV history rules or, with `kept`, instead prunes the oldest revisions and tombstones down to those counts.
+	 * Versions up to 0.2.0 ignore `kept` and set the rules, so a pruning command must carry the current rules.
 	 */
 	| { readonly kind: "kv-history-rules"; readonly rules: readonly KvHistoryRule[]; readonly kept?: PastCounts }
-	/** Has no effect if a CA already exists. */
+	/** Creates the CA. Has no effect if a CA already exists. */
 	| { readonly kind: "authority"; readonly content: CaContent }
 	/** Applies the changes atomically. */
 	| { readonly kind: "acl"; readonly changes: readonly AclChange[] }
@@ -68,7 +70,8 @@ const commandTypes = {
 	"query-delete": 7,
 	coordinates: 8,
 	/**
-	 * Encoded as an empty list of coordinates followed by extra fields, because version 0.1.0 stops at an unknown type.
+	 * Shares its number with `coordinates`, because version 0.1.0 stops applying the log at an unknown type. It is
+	 * encoded as an empty list of coordinates followed by extra fields, which that version ignores.
 	 */
 	leader: 8,
 	autopilot: 9,
@@ -79,6 +82,7 @@ const commandTypes = {
 	enrollment: 14,
 } as const;
 
+/** A KV operation is encoded as its position in this list, so the order must never change. */
 const kvOperations = ["set", "cas", "lock", "unlock", "delete", "delete-cas", "delete-tree"] as const;
 
 /**
@@ -147,6 +151,7 @@ export function encodeCommand(command: Command): Uint8Array {
 			break;
 	}
 
+	// Do not keep a large buffer for later commands.
 	if (sharedWriter.capacityBytes > sharedBytesMax) sharedWriter = new ByteWriter();
 	return writer.take();
 }
@@ -193,6 +198,7 @@ export function decodeCommand(bytes: Uint8Array): Command {
 	}
 }
 
+/** Decodes a command of the type that `coordinates` and `leader` share. Only `leader` has data after the list. */
 function decodeCoordinates(reader: ByteReader): Command {
 	const updates = JSON.parse(reader.text());
 	if (reader.leftBytes === 0) return { kind: "coordinates", updates };
@@ -200,12 +206,12 @@ function decodeCoordinates(reader: ByteReader): Command {
 	return { kind: "leader", node, origin: { timeMs: 0, author: "", ...decodeOrigin(reader).origin } };
 }
 
-/** Appends the optional origin to a command. Logs from versions without key history end before it. */
+/** Appends the optional origin to a command. Commands written by versions without key history have no origin. */
 function encodeOrigin(writer: ByteWriter, origin: WriteOrigin | undefined): void {
 	if (origin === undefined) return;
 	writer.number(origin.timeMs);
 	writer.text(origin.author);
-	// Versions that do not support notes ignore the rest of the command.
+	// The note comes last, so that versions that do not support notes can ignore it.
 	if (origin.note !== undefined) writer.text(origin.note);
 }
 

@@ -15,11 +15,12 @@ import type { Command } from "./command.ts";
 import { decodeSnapshot } from "./snapshot-encoding.ts";
 
 /**
- * An existing check's output does not count as growth up to this length, which is the default output limit plus room
- * for the truncation note.
+ * A change to an existing check's output does not count as growth if the output is at most this long, so that checks
+ * can still be updated when the state is full. It is the default output limit plus room for the truncation note.
  */
 const freeOutputMax = 4_096 + 256;
 
+/** The transaction verbs that store data, and so can grow the state. */
 const verbsThatStore = new Set(["set", "cas", "lock", "unlock"]);
 
 type Stored = Pick<StateStore, "catalogRecords" | "storedKey" | "storedQuery">;
@@ -32,15 +33,16 @@ const nothingStored: Stored = {
 };
 
 /**
- * Returns an upper bound for `estimateGrowth` that needs no lookups, by assuming that the command replaces no record.
+ * Returns an upper bound for `estimateGrowth`. It needs no lookups in the store, because it assumes that the command
+ * replaces no existing record.
  */
 export function growthUpperBound(command: Command): number {
 	return estimateGrowth(nothingStored, command);
 }
 
 /**
- * Estimates how many bytes a command adds to `StateStore.sizeBytes`, assuming that its conditions hold. Returns 0 if it
- * adds none.
+ * Estimates how many bytes a command adds to `StateStore.sizeBytes`, assuming that its conditions (such as cas) hold.
+ * Returns 0 for a command that does not grow the state.
  */
 export function estimateGrowth(store: Stored, command: Command): number {
 	switch (command.kind) {
@@ -70,13 +72,16 @@ export function estimateGrowth(store: Stored, command: Command): number {
 }
 
 /**
- * Returns whether the cluster needs this command to manage itself: agents must be able to join, and operators must be
- * able to log in and take locks.
+ * Returns whether the cluster needs this command to manage itself, even when the state is full: agents must be able to
+ * join, and operators must be able to log in and take locks.
  */
 export function isEssentialCommand(command: Command): boolean {
 	if (command.kind !== "register") return command.kind === "acl" || command.kind === "session-create";
+
+	// A joining agent is registered with only its `serfHealth` check and, if it is a server, the `consul` service.
 	const { service, checks } = command.registration;
-	return (service === undefined || service.id === "consul") && checks.every(({ checkId }) => checkId === "serfHealth");
+	const hasNoUserService = service === undefined || service.id === "consul";
+	return hasNoUserService && checks.every(({ checkId }) => checkId === "serfHealth");
 }
 
 /**
@@ -171,16 +176,16 @@ function checkGrowth(store: Stored, node: string, check: CheckContent): number {
 
 	const { status, serviceName, serviceTags } = existing;
 	const output = check.output.length <= freeOutputMax ? existing.output : check.output;
-	// The store copies the service's name and tags from the service, so keep the stored ones.
+	// The store copies a check's service name and tags from the service, so measure with the stored ones.
 	const serviceFields = check.serviceId === "" ? {} : { serviceName, serviceTags };
+	// A change between standard statuses does not count as growth either, so measure with the stored status.
 	const isStandardStatus = ["passing", "warning", "critical"].includes(check.status);
-	return recordGrowth(
-		existing,
-		{ ...check, ...serviceFields, ...(isStandardStatus ? { status } : {}), node, output },
-		checkBytes,
-	);
+	const statusField = isStandardStatus ? { status } : {};
+
+	return recordGrowth(existing, { ...check, ...serviceFields, ...statusField, node, output }, checkBytes);
 }
 
+/** Returns how much larger a record becomes when `content` is merged into it, or the full size of a new record. */
 function recordGrowth<Content extends object>(
 	existing: NoInfer<Content> | undefined,
 	content: Content,

@@ -6,20 +6,20 @@ import { estimateGrowth, growthUpperBound, isEssentialCommand, measureSnapshot }
 /** Commands that the cluster needs to manage itself may exceed the quota by this fraction. */
 const reserveShare = 0.1;
 /**
- * Key history and tombstones may use this fraction of the quota on top of it. They do not count toward the quota,
- * because deletes must free up space.
+ * Key history and tombstones may use this fraction of the quota, in addition to the quota. They do not count toward the
+ * quota itself, because a delete creates them, and deleting keys must always free up space.
  */
 const historyShare = 0.25;
-/** Maximum number of revisions that one command prunes, which takes a few milliseconds. */
+/** Maximum number of revisions that one command prunes. Pruning this many takes a few milliseconds. */
 const prunedRevisionsMax = 4_096;
 /**
- * If a write is rejected above this fraction of the quota, the state counts as full. Below it, the write was just
- * unusually large.
+ * If a write is rejected while more than this fraction of the quota is in use, the state is reported as full. With less
+ * in use, a rejection only means that the write was unusually large.
  */
 const fullShare = 0.9;
 /**
- * Up to this fraction of the quota, a write reserves room as if it replaced nothing, which saves looking up its
- * records.
+ * While usage stays below this fraction of the quota, a write reserves room as if it replaced no existing record. That
+ * overestimates its growth, but avoids looking up the records.
  */
 const roughEstimateShare = 0.5;
 
@@ -41,10 +41,13 @@ export interface QuotaDependencies {
  */
 export class StateQuota {
 	readonly #deps: QuotaDependencies;
-	/** The growth of commands that have been admitted but not yet applied. */
+	/** The expected growth from commands that have been admitted but not yet applied. */
 	#pendingBytes = 0;
-	/** The growth of the commands that failed on a full disk, but may still be applied. */
+	/**
+	 * The expected growth from commands whose outcome is unknown: they failed on a full disk, but may still be applied.
+	 */
 	#undecidedBytes = 0;
+	/** The size of the state when a write was last rejected. */
 	#refusedAtBytes = Number.POSITIVE_INFINITY;
 	#isPruning = false;
 
@@ -52,11 +55,15 @@ export class StateQuota {
 		this.#deps = deps;
 	}
 
-	/** The fraction of the quota that is in use. It is at least 1 while a nearly full state is rejecting writes. */
+	/**
+	 * The fraction of the quota that is in use. If the state is nearly full and has not shrunk since a write was
+	 * rejected, it is reported as at least 1.
+	 */
 	get usedShare(): number {
 		const { store, bytesMax } = this.#deps;
 		const share = store.sizeBytes / bytesMax();
-		return share >= fullShare && store.sizeBytes >= this.#refusedAtBytes ? Math.max(1, share) : share;
+		const isRejectingWrites = share >= fullShare && store.sizeBytes >= this.#refusedAtBytes;
+		return isRejectingWrites ? Math.max(1, share) : share;
 	}
 
 	/** Proposes a command if the state has room for it. Fails with `STATE_FULL`, or with the error from `propose`. */
@@ -65,13 +72,15 @@ export class StateQuota {
 		let reservedBytes = this.#reserve(command);
 
 		if (reservedBytes === undefined && this.#undecidedBytes > 0) {
-			// The undecided commands may have been applied by now, in which case they would be counted twice.
+			// The undecided commands may have been applied by now, in which case they are counted twice. Wait until their
+			// outcome is known, and try again.
 			await this.#deps.barrier();
 			this.#undecidedBytes = 0;
 			reservedBytes = this.#reserve(command);
 		}
 
 		if (reservedBytes === undefined && store.uncounting !== undefined) {
+			// The keys of a large recursive delete are still being subtracted from the size. Wait for that, and try again.
 			await store.uncounting;
 			reservedBytes = this.#reserve(command);
 		}
@@ -85,7 +94,7 @@ export class StateQuota {
 
 		try {
 			const result = await propose(command);
-			// All earlier entries have now been applied or discarded.
+			// This command was applied, so all earlier entries have been applied or discarded, and none is undecided.
 			this.#undecidedBytes = 0;
 			return result;
 		} catch (error) {
@@ -112,7 +121,10 @@ export class StateQuota {
 		return growthBytes;
 	}
 
-	/** Checks that a snapshot's state fits into the quota. Fails with `STATE_FULL`, or like `decodeSnapshot`. */
+	/**
+	 * Checks that a snapshot's state fits into the quota, or is at least no larger than the current state. Fails with
+	 * `STATE_FULL`, or like `decodeSnapshot`.
+	 */
 	async admitSnapshot(pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<void> {
 		const sizeBytes = await measureSnapshot(pieces);
 		const quotaBytes = this.#deps.bytesMax();
@@ -134,7 +146,7 @@ export class StateQuota {
 
 		try {
 			for (await store.settled(); this.#isHistoryTooLarge(); await store.settled()) {
-				// Prune more than necessary, so that these commands are rare.
+				// Prune to 80% of the limit, so that pruning is not needed again soon.
 				const keptShare = (0.8 * bytesMax() * historyShare) / store.pastBytes;
 				const { revisions, tombstones } = store.pastCounts();
 				const kept = {
@@ -151,6 +163,10 @@ export class StateQuota {
 	}
 }
 
+/**
+ * Returns a `STATE_FULL` error. The general remedies are appended to `text`, so it must end with a comma or a
+ * semicolon.
+ */
 function stateFull(text: string): DiscoError {
 	return new DiscoError("STATE_FULL", `${text} give the servers more memory, or raise limits.state_max_bytes`);
 }

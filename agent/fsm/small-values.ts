@@ -1,8 +1,8 @@
 /** Values larger than this get their own buffer. */
 const smallBytesMax = 256;
 /**
- * A block stays in memory as long as any of its values does. Blocks are small, so that a long-lived key among many
- * short-lived ones wastes little.
+ * Size of a block that small values share. A block stays in memory as long as any of its values does, so blocks are
+ * small: a long-lived key among many short-lived ones then wastes little memory.
  */
 const blockBytes = 1024;
 

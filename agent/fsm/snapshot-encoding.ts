@@ -6,15 +6,15 @@ import { readRecord, recordTypes, writeRecord } from "./snapshot-records.ts";
 
 /**
  * The first byte of a snapshot. Version 1 had no queries, coordinates, autopilot, key history or session checks. Adding
- * record types or fields needs no new version, because an older disco rejects unknown record types and keeps unknown
- * JSON fields.
+ * record types or JSON fields needs no new version, because both are safe with an older disco: it rejects unknown
+ * record types, and preserves unknown JSON fields.
  */
 const formatVersion = 2;
 const readableFormatVersions = [1, 2];
 
 /**
- * A piece ends when it reaches this size. Encoding a piece of small keys takes about half a millisecond, so snapshots
- * do not delay requests.
+ * A snapshot is encoded in pieces, and a piece ends when it reaches this size. Encoding a piece of small keys takes
+ * about half a millisecond, so taking a snapshot does not delay requests.
  */
 const pieceSizeBytes = 64 * 1024;
 
@@ -41,7 +41,7 @@ export class SnapshotEncoder {
 		this.#writer.byte(formatVersion);
 	}
 
-	/** Adds a record. Returns a piece if the record completed one. */
+	/** Adds a record. Returns the current piece if it is now full, and undefined otherwise. */
 	add(record: SnapshotRecord): Uint8Array | undefined {
 		const writer = this.#writer;
 		const content = this.#content;
@@ -66,9 +66,9 @@ export class SnapshotEncoder {
 }
 
 /**
- * Decodes the output of `encodeSnapshot` into `restore`. The pieces may be split anywhere. Fails with
- * `SNAPSHOT_INVALID` if the snapshot is truncated, or with `DATA_NEWER` if this version cannot read it. In both cases,
- * the restore is never finished and has no effect.
+ * Decodes the output of `encodeSnapshot` and adds each record to `restore`. The pieces may be split anywhere. Fails
+ * with `SNAPSHOT_INVALID` if the snapshot is truncated, or with `DATA_NEWER` if this version cannot read it. A failure
+ * leaves the state unchanged, because the records take effect only when the caller calls `restore.finish`.
  */
 export async function decodeSnapshot(
 	pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
@@ -120,8 +120,9 @@ function unknownVersion(version: number | undefined): DiscoError {
 function takeRecord(
 	bytes: Uint8Array,
 ): { readonly sizeBytes: number; readonly record: SnapshotRecord | undefined } | undefined {
-	const kind = bytes.length === 0 ? undefined : kindByType.get(bytes[0] as number);
 	if (bytes.length === 0) return undefined;
+
+	const kind = kindByType.get(bytes[0] as number);
 	if (kind === undefined) throw newerDataError(`a snapshot with records of type ${bytes[0]}`);
 	if (kind === "end") return { sizeBytes: 1, record: undefined };
 
@@ -142,6 +143,8 @@ function decodeRecord(kind: SnapshotRecord["kind"], reader: ByteReader): Snapsho
 
 /** Returns the byte range of the first record's content, or undefined if the record is still incomplete. */
 function findContentRange(bytes: Uint8Array): { readonly from: number; readonly to: number } | undefined {
+	// The type byte is followed by the content's length as a varint: 7 bits per byte, with the top bit set if more
+	// follow.
 	let length = 0;
 	let scale = 1;
 	for (let at = 1; at < bytes.length; at++) {

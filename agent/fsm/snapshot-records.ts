@@ -1,7 +1,7 @@
 import type { KvRecord, KvRevision, SessionRecord, SnapshotRecord, StateIndexes } from "../state/index.ts";
 import type { ByteReader, ByteWriter } from "./bytes.ts";
 
-/** The first byte of a record. Numbers are never reused. */
+/** The type number of each kind of snapshot record, which is the record's first byte. Numbers are never reused. */
 export const recordTypes = {
 	end: 0,
 	indexes: 1,
@@ -51,7 +51,7 @@ function withNewerFields(record: SnapshotRecord): SnapshotRecord {
 	return { kind: "indexes", value: { ...absent, ...record.value } };
 }
 
-/** Adds the lists of checks to a session that was written before disco stored them. */
+/** Adds empty lists of checks to a session that was written by a version that did not store them. */
 export function completeSession<Session extends Partial<SessionRecord>>(
 	session: Session,
 ): Session & Pick<SessionRecord, "nodeChecks" | "serviceChecks"> {
@@ -88,7 +88,7 @@ function writeRevision(writer: ByteWriter, revision: KvRevision): void {
 	writer.byte(revision.value === undefined ? 0 : 1);
 	if (revision.value !== undefined) writer.bytes(revision.value);
 
-	// Older versions ignore the rest of the record.
+	// The optional fields come last, so that older versions can ignore them.
 	const { note = "", replacedAt = 0 } = revision;
 	if (note === "" && replacedAt === 0) return;
 	writer.text(note);

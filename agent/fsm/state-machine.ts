@@ -5,9 +5,9 @@ import { removeLostServers } from "./lost-servers.ts";
 import { decodeSnapshot, encodeSnapshot } from "./snapshot-encoding.ts";
 
 /**
- * The result of a command. An `error` is the same on every server, and means that the command changed nothing. `value`
- * is false if a condition was not met (cas, lock, or a transaction with errors), and true otherwise. `txn` is the
- * result of a transaction.
+ * The result of a command. If `ok` is false, the command changed nothing, and every server gets the same `error`.
+ * Otherwise, `value` is false if a condition was not met (cas, lock, or a transaction with errors), and true if it was.
+ * Only transactions have `txn`, which holds their results.
  */
 export type CommandResult =
 	| { readonly ok: true; readonly value: boolean; readonly txn?: TxnOutcome }
@@ -17,13 +17,13 @@ export type CommandResult =
 export interface StateStoreMachine {
 	/** Applies a command. Throws `DATA_NEWER` if a newer version wrote it, which stops the log. */
 	apply(index: number, command: Uint8Array): CommandResult;
-	/** See `StateStore.completeWrite`. */
+	/** Returns a promise if the last command left work to finish in the background (see `StateStore.completeWrite`). */
 	complete(): Promise<void> | undefined;
-	/** See `StateStore.settled`. */
+	/** Returns a promise while there is deferred work that `snapshot` would have to finish (see `StateStore.settled`). */
 	settled(): Promise<void> | undefined;
 	/**
-	 * Captures the current state and returns it as pieces of about 64 KiB. Each piece is encoded when the caller asks for
-	 * it.
+	 * Captures the current state and returns it as pieces of about 64 KiB. The pieces are encoded lazily, as the caller
+	 * iterates.
 	 */
 	snapshot(): Iterable<Uint8Array>;
 	/**
@@ -31,7 +31,10 @@ export interface StateStoreMachine {
 	 * `encodeRestoreOptions`. Fails with `SNAPSHOT_INVALID` or `DATA_NEWER`, in which case nothing changes.
 	 */
 	restore(pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>, options?: Uint8Array): Promise<void>;
-	/** Removes the agents of all other servers from the cluster (see `removeLostServers`). */
+	/**
+	 * Called after an operator has replaced the cluster's servers with those in `serverIds`. Removes all other servers
+	 * from the cluster (see `removeLostServers`).
+	 */
 	serversReplaced(index: number, serverIds: readonly string[]): void;
 }
 
@@ -68,7 +71,8 @@ function applyCommand(store: StateStore, index: number, command: Command): Comma
 		}
 		return { ok: true, value: applyChange(store, index, command) };
 	} catch (error) {
-		// Any other error is a broken invariant and must stop the log.
+		// A `DiscoError` rejects only this command. Any other error means that an invariant is broken, so it must stop the
+		// log.
 		if (error instanceof DiscoError) return { ok: false, error };
 		throw error;
 	}

@@ -28,7 +28,7 @@ export function decodeTxnOperations(reader: ByteReader): readonly TxnOperation[]
 function decodeOperation(reader: ByteReader): TxnOperation {
 	const code = reader.byte();
 	const kind = kinds[code];
-	if (kind === undefined) throw newerDataError(`operation ${code} of a transaction`);
+	if (kind === undefined) throw newerDataError(`a transaction operation of type ${code}`);
 	return kind === "kv" ? decodeKvOperation(reader) : JSON.parse(reader.text());
 }
 

@@ -19,12 +19,15 @@ import { addressKey } from "../answers.ts";
  */
 export interface TestCatalog {
 	readonly endpoints: GuardedEndpoints;
-	/** The options of all lookups, in order. */
+	/** The options that each lookup was called with, in order. */
 	readonly asked: ReadOptions[];
 	/** Makes every lookup fail with this error. Pass undefined to make lookups succeed again. */
 	failWith(error: Error | undefined): void;
+	/** Adds or replaces a node. */
 	node(node: string, address: string, rest?: Partial<NodeRecord>): void;
+	/** Adds or replaces a service instance on a node. */
 	service(node: string, service: Partial<ServiceContent> & { readonly service: string }): void;
+	/** Adds a check for a service instance or, without `service`, for the node itself. */
 	check(node: string, status: CheckRecord["status"], service?: { readonly id: string; readonly name: string }): void;
 	removeNode(node: string): void;
 }

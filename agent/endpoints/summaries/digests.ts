@@ -9,8 +9,11 @@ const digestsPerStep = 64;
 type GetChangedMs<Source> = (source: Source) => number | undefined;
 
 /**
- * Returns functions that compute a digest for each element of a list, and cache it for as long as the state keeps the
- * element. A change leaves most elements as they were, so only the digests of the others are recomputed.
+ * Returns functions that compute a digest (a summary, not a hash) for each element of a list, such as each service or
+ * node. A digest is cached for as long as the state keeps its element. A change to the state replaces only the affected
+ * elements, so only their digests are recomputed.
+ *
+ * `computeDigest` returns either the digest or `Steps`: a generator that yields wherever the work may be paused.
  */
 export function createDigests<Source extends object, Digest extends object>(
 	computeDigest: (source: Source, changedMs: number | undefined) => Digest | Steps<Digest>,
@@ -28,10 +31,10 @@ export function createDigests<Source extends object, Digest extends object>(
 
 	function* make(source: Source, getChangedMs: GetChangedMs<Source> | undefined): Steps<Digest> {
 		const digestOrSteps = computeDigest(source, getChangedMs?.(source));
-		const made = Symbol.iterator in digestOrSteps ? yield* digestOrSteps : digestOrSteps;
-		digests.set(source, made);
-		sources.set(made, source);
-		return made;
+		const digest = Symbol.iterator in digestOrSteps ? yield* digestOrSteps : digestOrSteps;
+		digests.set(source, digest);
+		sources.set(digest, source);
+		return digest;
 	}
 
 	function* makeAll(list: readonly Source[], getChangedMs?: GetChangedMs<Source>): Steps<readonly Digest[]> {
@@ -42,6 +45,8 @@ export function createDigests<Source extends object, Digest extends object>(
 		for (const source of list) {
 			const cached = cachedAt(source, made.length);
 			made.push(cached ?? (yield* make(source, getChangedMs)));
+
+			// Computing a digest takes much longer than finding a cached one, so the two are counted separately.
 			const shouldPause = cached === undefined ? ++newCount % digestsPerStep === 0 : isPauseDue();
 			if (shouldPause) yield;
 		}
@@ -59,12 +64,14 @@ export function createDigests<Source extends object, Digest extends object>(
 			const cached = lists.get(list);
 			if (cached !== undefined) return cached;
 
-			const made = inSlices(makeAll(list, getChangedMs), nodeClock);
-			lists.set(list, made);
-			if (made instanceof Promise) void made.then((digestsOfList) => lists.set(list, digestsOfList));
-			return made;
+			const result = inSlices(makeAll(list, getChangedMs), nodeClock);
+			lists.set(list, result);
+			// Replace the cached promise with its value, so that later calls return synchronously.
+			if (result instanceof Promise) void result.then((digestsOfList) => lists.set(list, digestsOfList));
+			return result;
 		},
-		/** Returns the element that a digest was made from, unless the digest came from another agent. */
+
+		/** Returns the element that a digest was computed from, or undefined if the digest came from another agent. */
 		sourceOf: (digest: Digest): Source | undefined => sources.get(digest),
 	};
 }

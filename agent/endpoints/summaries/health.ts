@@ -1,13 +1,13 @@
 import { type HealthState, reasonOfCheck, severity, stateOfCheck, worstOf } from "../../../lib/api/index.ts";
 import type { CheckRecord, InstanceRecord } from "../../state/index.ts";
 
+/** Returns the health of an instance, which is the worst state among its own checks and those of its node. */
 export function instanceState({ checks }: InstanceRecord): HealthState {
-	return worstOf(
-		checks.map(checkState),
-		checks.some(({ serviceId }) => serviceId !== ""),
-	);
+	const hasServiceChecks = checks.some(({ serviceId }) => serviceId !== "");
+	return worstOf(checks.map(checkState), hasServiceChecks);
 }
 
+/** Returns the health of a node, which is the worst state among its node-level checks. */
 export function nodeState(ownChecks: readonly CheckRecord[]): HealthState {
 	return worstOf(ownChecks.map(checkState));
 }
@@ -16,9 +16,10 @@ function checkState({ checkId, status }: CheckRecord): HealthState {
 	return stateOfCheck(checkId, status);
 }
 
-/** Returns the worse of two checks: the worst failing one so far, and `check`. Passing checks are ignored. */
+/** Returns the worse of `worst` (the worst failing check so far, if any) and `check`. A passing `check` is ignored. */
 export function worseCheck(worst: CheckRecord | undefined, check: CheckRecord): CheckRecord | undefined {
 	if (check.status === "passing") return worst;
+	// A lower severity value means a worse state.
 	return worst === undefined || severity[checkState(check)] < severity[checkState(worst)] ? check : worst;
 }
 
@@ -29,6 +30,7 @@ export function failureReason(checks: Iterable<CheckRecord>): string {
 	return worst === undefined ? "" : reasonOfCheck(worst.output, worst.notes, worst.name);
 }
 
+/** Returns the `ChangedAt` field to spread into a summary, or an empty object if the time is unknown. */
 export function changedAt(changedMs: number | undefined): { readonly ChangedAt?: string } {
 	return changedMs === undefined ? {} : { ChangedAt: new Date(changedMs).toISOString() };
 }

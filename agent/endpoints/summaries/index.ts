@@ -4,5 +4,6 @@ import { summarizeService } from "./service-summary.ts";
 
 export type { ServiceDigest } from "./service-summary.ts";
 
+/** Cached summaries of the catalog's services and nodes, for status pages. */
 export const serviceDigests = createDigests(summarizeService);
 export const nodeDigests = createDigests(summarizeNode);

@@ -2,7 +2,7 @@ import type { BriefNodeSummary, HealthState } from "../../../lib/api/index.ts";
 import type { CheckRecord, NodeInfoRecord } from "../../state/index.ts";
 import { changedAt, failureReason, nodeState } from "./health.ts";
 
-/** Summarizes a node for disco's own pages. */
+/** Summarizes a node for disco's web UI. */
 export function summarizeNode(
 	{ node, services, checks }: NodeInfoRecord,
 	changedMs: number | undefined,

@@ -6,13 +6,16 @@ import { changedAt, failureReason, instanceState, worseCheck } from "./health.ts
 
 /** The metadata key under which tools such as Nomad identify themselves. */
 const sourceKey = "external-source";
-/** A balancer watches the services that have one of these keys in their metadata. */
+/** A service has routes, and so is watched by balancers, if its metadata contains one of these keys. */
 const routeKeys = ["route", "ROUTE", "Route", "route_1", "route_2", "route_3", "route_problem"];
 
-/** Combines the fields of two formats: the one that Consul's UI reads, and the brief one for disco's pages. */
+/** A service's summary in two formats at once: the one that Consul's UI reads, and the brief one for disco's web UI. */
 export interface ServiceDigest extends ServiceSummary, BriefServiceSummary {}
 
-/** Summarizes the instances of a service. There must be at least one. */
+/**
+ * Summarizes the instances of a service; there must be at least one. It is a generator that yields regularly, so that
+ * the caller can pause it and a large service does not block the event loop.
+ */
 export function* summarizeService(
 	instances: readonly InstanceRecord[],
 	changedMs: number | undefined,
@@ -47,6 +50,7 @@ export function* summarizeService(
 		}
 	});
 
+	// `Nodes` lists each node once for every instance on it.
 	const nodes: string[] = [];
 	yield* forEachInSteps([...perNode.keys()].sort(compareUtf8), (node) => {
 		for (let count = perNode.get(node) ?? 0; count > 0; count--) nodes.push(node);
@@ -79,7 +83,8 @@ export function* summarizeService(
 		ConnectedWithGateway: false,
 	};
 
-	// Spreading the optional fields into the literal would make reading any field several times slower.
+	// Add the optional fields with `Object.assign`, which ignores `false`. Spreading them into the literal above would
+	// make reading any field several times slower.
 	return Object.freeze(
 		Object.assign(digest, changedAt(changedMs), kind !== "" && { Kind: kind }, hasRoutes && { HasRoutes: true }),
 	);

@@ -13,7 +13,10 @@ export function endpointName({ host, port }: Endpoint): string {
 	return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** Returns the server name to send in the TLS handshake. It must not be an IP address (RFC 6066, section 3). */
+/**
+ * Returns the server name to send in the TLS handshake (SNI). It must not be an IP address (RFC 6066, section 3), so a
+ * placeholder is sent for endpoints that have no host name.
+ */
 function sniName({ host }: Endpoint, { serverName }: TlsFiles): string {
 	return serverName ?? (isIP(host) === 0 ? host : "etcd");
 }
@@ -25,7 +28,7 @@ function createCredentials(endpoint: Endpoint, tls: TlsFiles | undefined): grpc.
 		pem === undefined ? undefined : Buffer.from(pem),
 	);
 	return credentials.createSsl(ca, key, cert, {
-		// The certificate must match this name or address, regardless of the name that was sent.
+		// Verify the certificate against the configured name or the endpoint's host, never against the SNI placeholder.
 		checkServerIdentity: (_, certificate) => checkServerIdentity(tls.serverName ?? endpoint.host, certificate),
 	});
 }

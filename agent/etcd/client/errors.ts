@@ -2,11 +2,11 @@ import { DiscoError } from "../../../lib/errors.ts";
 
 /**
  * The error codes of the etcd client:
- * - `ETCD_UNREACHABLE`: there was no reply, or the reply says nothing about the outcome. A write may have been
- *   executed, or may still be.
+ * - `ETCD_UNREACHABLE`: there was no reply, or the reply does not reveal the outcome. A write may have been executed,
+ *   or may be executed later.
  * - `ETCD_NO_SPACE`, `ETCD_BUSY`: the call was rejected and not executed. The same call can succeed later.
  * - `ETCD_REFUSED`: etcd rejected the login or the certificate, or denied permission.
- * - `ETCD_COMPACTED`: the revision is no longer stored. Reading the newest one will succeed.
+ * - `ETCD_COMPACTED`: the requested revision is no longer stored. Reading the newest revision will succeed.
  * - `ETCD_INVALID`: any other rejection, which indicates a bug or an unsupported version of etcd.
  */
 export type EtcdErrorCode =

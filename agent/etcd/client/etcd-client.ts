@@ -1,9 +1,9 @@
 /**
- * The part of etcd's API that the engine uses. `openEtcdClient` implements it with gRPC, and `testing/memory-etcd.ts`
- * implements it in memory for simulations.
+ * The part of etcd's API that disco's etcd storage engine uses. `openEtcdClient` implements it with gRPC, and
+ * `testing/memory-etcd.ts` implements it in memory for simulations.
  *
- * Each call makes one attempt, with a deadline. After a failure, the next call goes to another member. `errors.ts`
- * lists the errors.
+ * Each call makes one attempt, with a deadline. If a member of the etcd cluster fails, the next call goes to another
+ * one. `errors.ts` lists the errors.
  */
 export interface EtcdClient {
 	/** Executes a transaction: `success` if all comparisons are true, otherwise `failure`. Reads are linearizable. */
@@ -47,7 +47,10 @@ export type Operation =
 			readonly key: string;
 			readonly rangeEnd?: string;
 			readonly limit?: number;
-			/** Reads the keys as they were at this revision. Fails with `ETCD_COMPACTED` if etcd has removed it. */
+			/**
+			 * Reads the keys as they were at this revision. Fails with `ETCD_COMPACTED` if etcd no longer stores that
+			 * revision.
+			 */
 			readonly revision?: number;
 			readonly keysOnly?: boolean;
 	  }
@@ -58,7 +61,10 @@ export interface TransactionResult {
 	readonly succeeded: boolean;
 	/** The cluster's revision after the transaction. */
 	readonly revision: number;
-	/** The keys that each operation read, in ascending order. Empty for operations that write. */
+	/**
+	 * One list for each operation that was executed: the keys that it read, in ascending order. The list is empty for
+	 * operations that write.
+	 */
 	readonly read: readonly (readonly KeyValue[])[];
 }
 

@@ -38,11 +38,15 @@ const loginTimeoutMs = 5_000;
 /** etcd's codes for the fields that a transaction can compare. */
 const compareTargets = { createRevision: 1, value: 3 } as const;
 
-/** Uses one etcd member until a call to it fails, then switches to the next. */
+/** etcd's type code for a watch event that reports a deletion. */
+const deleteEventType = 1;
+
+/** Implements `EtcdClient` with gRPC. Uses one etcd member until a call to it fails, then switches to the next. */
 export class GrpcEtcdClient implements EtcdClient {
 	readonly #options: EtcdClientOptions;
 	#endpointIndex = 0;
 	#channel: Channel | undefined;
+	/** The auth token from the last login, shared by all calls. Undefined if a new login is needed. */
 	#token: Promise<string> | undefined;
 	#closed = false;
 	/** The functions that end the watches on the current connection. */
@@ -88,8 +92,8 @@ export class GrpcEtcdClient implements EtcdClient {
 						{ received: ({ TTL }) => resolve(longToNumber(TTL)), ended: reject },
 					);
 					stream.write({ ID: id });
-					// End the stream normally. etcd would count a cancelled stream as a failed call, which triggers its standard
-					// alert.
+					// End the stream normally instead of cancelling it. etcd counts a cancelled stream as a failed call, which
+					// would trigger its standard monitoring alert for failed requests.
 					stream.end();
 				}),
 		);
@@ -137,7 +141,7 @@ export class GrpcEtcdClient implements EtcdClient {
 			);
 			cancel = () => stream.cancel();
 
-			// Ask etcd to split large responses, because the client limits their size.
+			// `fragment` makes etcd split large responses, which would otherwise exceed the client's size limit.
 			stream.write({ create: { key, rangeEnd, startRevision: fromRevision, fragment: true } });
 		}).catch(end);
 
@@ -174,18 +178,22 @@ export class GrpcEtcdClient implements EtcdClient {
 	}
 
 	/**
-	 * Runs a call, and retries it once with a new token if etcd rejects the current one. This is safe, because the call
-	 * was not executed.
+	 * Runs a call on the current connection. If etcd rejects the auth token, logs in again and retries once, which is
+	 * safe because the rejected call was not executed. Converts gRPC errors to those in `errors.ts`.
 	 */
 	async #attempt<Response>(send: (channel: Channel, token: string) => Promise<Response>): Promise<Response> {
 		const channel = this.#open();
 		try {
-			const token = this.#token;
+			const cachedToken = this.#token;
 			try {
 				return await send(channel, await this.#login(channel));
 			} catch (error) {
-				if (this.#options.login === undefined || !isTokenRefused(error) || token === undefined) throw error;
-				if (this.#token === token) this.#token = undefined;
+				// Logging in again can help only if the rejected token came from an earlier login.
+				const canRetry = this.#options.login !== undefined && isTokenRefused(error) && cachedToken !== undefined;
+				if (!canRetry) throw error;
+
+				// Another call may already have replaced the token.
+				if (this.#token === cachedToken) this.#token = undefined;
 				return await send(channel, await this.#login(channel));
 			}
 		} catch (error) {
@@ -195,6 +203,7 @@ export class GrpcEtcdClient implements EtcdClient {
 		}
 	}
 
+	/** Returns the connection to the current member, and creates it if necessary. */
 	#open(): Channel {
 		if (this.#closed) throw etcdError("ETCD_UNREACHABLE", "the etcd client is closed");
 
@@ -209,6 +218,7 @@ export class GrpcEtcdClient implements EtcdClient {
 		}
 	}
 
+	/** Returns the auth token, and logs in first if necessary. The token is empty if no login is configured. */
 	#login(channel: Channel): Promise<string> {
 		const { login } = this.#options;
 		if (login === undefined) return Promise.resolve("");
@@ -216,6 +226,7 @@ export class GrpcEtcdClient implements EtcdClient {
 		if (this.#token === undefined) {
 			const token = this.#requestToken(channel, login);
 			this.#token = token;
+			// Do not cache a failed login.
 			token.catch(() => {
 				if (this.#token === token) this.#token = undefined;
 			});
@@ -288,9 +299,10 @@ function decodeKeyValue({ key, value, createRevision, modRevision, lease }: Enco
 
 function decodeChange({ type, kv }: WatchResponse["events"][number]) {
 	const { key, value, createRevision, modRevision } = decodeKeyValue(kv);
-	return { key, value: type === 1 ? undefined : value, createRevision, modRevision };
+	return { key, value: type === deleteEventType ? undefined : value, createRevision, modRevision };
 }
 
+/** Returns the error with which etcd cancelled a watch, or undefined if the watch continues. */
 function watchFailure(response: WatchResponse, endpoint: string): DiscoError | undefined {
 	const { canceled, cancelReason, compactRevision } = response;
 	if (!canceled) return undefined;

@@ -10,18 +10,18 @@ const tlsRefusal =
 	/certificate|altnames|self[- ]signed|wrong version number|SSL routines|ERR_TLS|ERR_SSL|EPROTO|tlsv1|handshake/i;
 
 /**
- * Matches the errors that a new login can fix, which have various status codes: the token has expired, a user or role
- * has changed, or etcd has started requiring logins.
+ * Matches the errors that a new login can fix: the token has expired, a user or role has changed, or etcd has started
+ * requiring logins. They are matched by text because their status codes vary.
  */
 const tokenRefusal = /invalid auth token|revision of auth store is old|user name is empty/;
 const authDisabledText = "authentication is not enabled";
 /**
- * A member that is still catching up rejects calls with this text: as `Unavailable` up to etcd 3.5, and as
- * `FailedPrecondition` after that.
+ * A learner (a new member that is still catching up) rejects calls with this text. The status is `Unavailable` up to
+ * etcd 3.5, and `FailedPrecondition` after that.
  */
 const learnerText = "not supported for learner";
 
-/** Returns whether a new login can help. */
+/** Returns whether etcd rejected the auth token, so that a new login can help. */
 export function isTokenRefused(error: unknown): boolean {
 	const { code, details } = parseGrpcError(error);
 	return code === status.UNAUTHENTICATED || tokenRefusal.test(details);
@@ -32,7 +32,10 @@ export function isLoginUnneeded(error: unknown): boolean {
 	return parseGrpcError(error).details.includes(authDisabledText);
 }
 
-/** Returns whether the client should switch to the next member. */
+/**
+ * Returns whether the error suggests a problem with this particular member, so that the client should switch to the
+ * next.
+ */
 export function isMemberFailure(error: unknown): boolean {
 	const { code, details } = parseGrpcError(error);
 	return (
@@ -46,14 +49,15 @@ export function isMemberFailure(error: unknown): boolean {
 /** Converts a grpc-js error to one of those in `errors.ts`. `endpoint` is the member that was called. */
 export function fromGrpcError(error: unknown, endpoint: string): DiscoError {
 	const { code, details } = parseGrpcError(error);
-	return etcdError(
-		codeByStatus[code ?? -1]?.(details) ?? "ETCD_UNREACHABLE",
-		`etcd at ${endpoint}: ${readableDetails(details)}`,
-		error,
-	);
+	const toErrorCode = code === undefined ? undefined : codeByStatus[code];
+	const errorCode = toErrorCode?.(details) ?? "ETCD_UNREACHABLE";
+	return etcdError(errorCode, `etcd at ${endpoint}: ${readableDetails(details)}`, error);
 }
 
-/** Maps each gRPC status to an error code. A status that is not listed says nothing about the outcome. */
+/**
+ * Maps each gRPC status to an error code. For a status that is not listed, the outcome of the call is unknown, so it
+ * becomes `ETCD_UNREACHABLE`.
+ */
 const codeByStatus: Readonly<Record<number, (details: string) => EtcdErrorCode>> = {
 	[status.RESOURCE_EXHAUSTED]: (details) => (details.includes("space exceeded") ? "ETCD_NO_SPACE" : "ETCD_BUSY"),
 	[status.UNAUTHENTICATED]: () => "ETCD_REFUSED",

@@ -1,11 +1,15 @@
 import protobuf from "protobufjs/light.js";
 
-/** The fields of a message, each as `name: "type number"`. `repeated` before the type makes a list. */
+/**
+ * The fields of a protobuf message. Each is written as its type and its field number, such as `key: "string 1"`. A list
+ * has `repeated` before the type.
+ */
 type Fields = Readonly<Record<string, string>>;
 
 /**
- * The messages of etcd's API that we use (etcdserverpb, mvccpb, authpb; 3.4 to 3.6). Fields that we neither send nor
- * read are left out. A `oneof` is encoded like separate fields.
+ * The messages of etcd's API that we use (etcdserverpb, mvccpb, authpb; etcd 3.4 to 3.6). Fields that we neither send
+ * nor read are left out. The members of a `oneof` are declared as ordinary fields, because they are encoded the same
+ * way.
  */
 const definitions: Readonly<Record<string, Fields>> = {
 	Header: { revision: "int64 3" },
@@ -67,6 +71,7 @@ const root = protobuf.Root.fromJSON({
 	),
 });
 
+/** Converts a field such as `"repeated KeyValue 2"` to the form that protobufjs expects. */
 function parseField(text: string) {
 	const [id = "", type = "", rule] = text.split(" ").reverse();
 	return { type, id: Number(id), ...(rule === undefined ? {} : { rule }) };

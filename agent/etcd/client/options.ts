@@ -7,18 +7,21 @@ export interface Endpoint {
 	readonly port: number;
 }
 
+/** The contents of the TLS files for connections to etcd. */
 export interface TlsFiles {
-	/** The files' contents, in PEM. Without `ca`, Node's built-in CAs are trusted. */
+	/** The CA certificate in PEM. Without it, Node's built-in CAs are trusted. */
 	readonly ca?: string;
+	/** The client's certificate in PEM. */
 	readonly cert?: string;
+	/** The client's private key in PEM. */
 	readonly key?: string;
 	/** The name that the server's certificate must match, instead of the host name. */
 	readonly serverName?: string;
 }
 
 /**
- * How to reach etcd. The functions are called again for each new connection or login, so that replaced files take
- * effect.
+ * How to reach etcd. `tls` and `password` are functions that are called for each new connection or login, so that
+ * changes to the underlying files take effect without a restart.
  */
 export interface EtcdClientOptions {
 	/** Must not be empty. */

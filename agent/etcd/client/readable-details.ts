@@ -13,12 +13,14 @@ const causes: readonly (readonly [pattern: RegExp, cause: string])[] = [
 
 /** Extracts the cause from a grpc-js error message, which also contains timestamps, notes and line breaks. */
 export function readableDetails(details: string): string {
-	const [, last = details] = /Last error: (.*?)( \([\dTZ:.-]+\))?\. Resolution note:/s.exec(details) ?? [];
-	const text = last.replace(/^Error( \[\w+\])?: /, "");
+	// After a failed connection, the message reads "... Last error: CAUSE (TIMESTAMP). Resolution note: ...".
+	const [, lastError = details] = /Last error: (.*?)( \([\dTZ:.-]+\))?\. Resolution note:/s.exec(details) ?? [];
+	const text = lastError.replace(/^Error( \[\w+\])?: /, "");
 
 	const known = causes.find(([pattern]) => pattern.test(text))?.[1];
 	if (known !== undefined) return known;
 
+	// OpenSSL's messages have the form "...:SSL routines:FUNCTION:REASON:...". Keep only the reason.
 	const [, reason] = /:SSL routines:[^:]*:([^:]+)/.exec(text) ?? [];
 	return (reason ?? text).replace(/\s+/g, " ").trim();
 }

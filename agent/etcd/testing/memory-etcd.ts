@@ -16,6 +16,7 @@ import {
 const leaseSecondsMin = 2;
 const timeoutMsDefault = 1_000;
 
+/** The state of a key from one revision on. */
 interface Version {
 	readonly revision: number;
 	/** Undefined if the key was deleted. */
@@ -27,7 +28,7 @@ interface Watch extends WatchRequest {
 	readonly ended: (error: Error) => void;
 }
 
-/** How long a message takes in each direction. `Infinity` means that it is lost. */
+/** How long a call's request and its reply take to arrive. `Infinity` means that the message is lost. */
 export interface Latency {
 	readonly requestMs: number;
 	readonly answerMs: number;
@@ -57,7 +58,7 @@ export class MemoryEtcd {
 
 	/**
 	 * Returns a client. `latency` is called for each message, and can drop it or delay it, even beyond the caller's
-	 * deadline. `clock` is the client's clock.
+	 * deadline. `clock` is the client's clock, which may differ from etcd's.
 	 */
 	client(
 		latency: () => Latency = () => ({ requestMs: 0, answerMs: 0 }),
@@ -168,7 +169,7 @@ export class MemoryEtcd {
 		};
 	}
 
-	/** Returns a function that restores the current keys, as if from a backup. This also rolls back the revision. */
+	/** Backs up the current keys, and returns a function that restores them. Restoring also rolls back the revision. */
 	backup(): () => void {
 		const versions = new Map([...this.#versions].map(([key, list]) => [key, [...list]]));
 		const revision = this.#revision;
@@ -232,19 +233,19 @@ export class MemoryEtcd {
 		if (revision !== 0 && revision < this.#compacted)
 			throw etcdError("ETCD_COMPACTED", "etcdserver: mvcc: required revision has been compacted");
 
-		const at = revision === 0 ? Number.POSITIVE_INFINITY : revision;
+		const atRevision = revision === 0 ? Number.POSITIVE_INFINITY : revision;
 		const keys =
 			rangeEnd === undefined
 				? [key]
-				: [...this.#versions.keys()].filter((each) => each >= key && each < rangeEnd).sort();
+				: [...this.#versions.keys()].filter((candidate) => candidate >= key && candidate < rangeEnd).sort();
 
-		const found: KeyValue[] = [];
-		for (const each of keys) {
-			const value = this.#getAtRevision(each, at);
-			if (value !== undefined) found.push(value);
-			if (limit > 0 && found.length === limit) break;
+		const entries: KeyValue[] = [];
+		for (const candidate of keys) {
+			const entry = this.#getAtRevision(candidate, atRevision);
+			if (entry !== undefined) entries.push(entry);
+			if (limit > 0 && entries.length === limit) break;
 		}
-		return found;
+		return entries;
 	}
 
 	#grant(id: number, seconds: number): number {
@@ -322,12 +323,17 @@ export class MemoryEtcd {
 	/** Returns the changes since a revision, or undefined if some of them have been compacted. */
 	#changesSince({ key, rangeEnd, fromRevision }: WatchRequest): KeyChange[] | undefined {
 		if (fromRevision <= this.#compacted) return undefined;
+
 		const changes: KeyChange[] = [];
-		for (const [each, versions] of this.#versions)
-			if (each >= key && each < rangeEnd)
-				for (const { revision, found } of versions)
-					if (revision >= fromRevision)
-						changes.push(found ?? { key: each, value: undefined, createRevision: 0, modRevision: revision });
+		for (const [candidate, versions] of this.#versions) {
+			const isInRange = candidate >= key && candidate < rangeEnd;
+			if (!isInRange) continue;
+
+			for (const { revision, found } of versions)
+				if (revision >= fromRevision)
+					changes.push(found ?? { key: candidate, value: undefined, createRevision: 0, modRevision: revision });
+		}
+
 		return changes.sort((a, b) => a.modRevision - b.modRevision);
 	}
 }

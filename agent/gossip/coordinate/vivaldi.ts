@@ -1,24 +1,40 @@
 import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import type { Random } from "../../../lib/env/index.ts";
 
-/** A node's position in a space where distance represents round-trip time. All values are in seconds. */
+/**
+ * A node's position in a space where distance represents round-trip time. Distances are in seconds. The field names are
+ * those of Serf's wire format.
+ */
 export interface Coordinate {
 	/** The position vector, of length `dimensions`. */
 	readonly Vec: readonly number[];
+	/** How uncertain this coordinate is, as a relative error. An uncertain coordinate moves further in each update. */
 	readonly Error: number;
+	/** A correction that is added to every distance, for effects that the position cannot represent. */
 	readonly Adjustment: number;
+	/** The latency of the node's own link to the network, which every round trip includes. */
 	readonly Height: number;
 }
 
+// The tuning parameters are Serf's defaults, so that our coordinates are comparable with those of Consul's agents.
+
 const dimensions = 8;
+/** The upper limit of `Error`, and its initial value. */
 const errorMax = 1.5;
+/** How strongly one measurement changes `Error` (c_e in the Vivaldi paper). */
 const errorGain = 0.25;
+/** How strongly one measurement moves the position (c_c in the Vivaldi paper). */
 const forceGain = 0.25;
+/** Number of recent measurements from which `Adjustment` is computed. */
 const adjustmentWindow = 20;
 const heightMin = 1e-5;
+/** Number of recent round-trip times per node whose median is used, to filter out outliers. */
 const latencyWindow = 3;
+/** The higher this is, the weaker the pull towards the origin. */
 const gravityRho = 150;
+/** Longer round trips are rejected as invalid. */
 const roundTripSecondsMax = 10;
+/** Smaller values are treated as zero, to avoid dividing by them. */
 const zeroThreshold = 1e-6;
 /** Maximum number of nodes whose recent round-trip times are remembered. The oldest are evicted first. */
 const trackedNodesMax = 10_000;
@@ -35,7 +51,10 @@ export function isCoordinate({ Vec, Error: error, Adjustment, Height }: Coordina
 	return Vec.length === dimensions && [...Vec, error, Adjustment, Height].every(Number.isFinite);
 }
 
-/** Returns the estimated round-trip time in seconds, truncated to whole nanoseconds. */
+/**
+ * Returns the estimated round-trip time in seconds, truncated to whole nanoseconds. The adjustments are ignored if they
+ * would make it zero or negative.
+ */
 export function distanceSeconds(a: Coordinate, b: Coordinate): number {
 	const raw = rawDistance(a, b);
 	const adjusted = raw + a.Adjustment + b.Adjustment;
@@ -76,6 +95,7 @@ export class CoordinateClient {
 		moved = this.#adjust(moved, other, seconds);
 		moved = this.#pullToOrigin(moved);
 
+		// Start again from the origin if the arithmetic has produced an infinite value or NaN.
 		this.#coordinate = isCoordinate(moved) ? moved : originCoordinate;
 		return true;
 	}
@@ -87,6 +107,10 @@ export class CoordinateClient {
 		return [...samples].sort((a, b) => a - b)[Math.floor(samples.length / 2)] ?? seconds;
 	}
 
+	/**
+	 * Returns our coordinate, moved so that its distance from `other` is closer to the measured round-trip time, and with
+	 * its error updated. The less certain our coordinate is compared with the other, the further it moves.
+	 */
 	#attract(other: Coordinate, measuredSeconds: number): Coordinate {
 		const self = this.#coordinate;
 		const seconds = Math.max(measuredSeconds, zeroThreshold);
@@ -100,6 +124,10 @@ export class CoordinateClient {
 		return this.#applyForce({ ...self, Error: error }, other, forceGain * weight * (seconds - distance));
 	}
 
+	/**
+	 * Sets `Adjustment` to half of the average difference between recent measurements and their estimates. It is half
+	 * because a distance includes the adjustments of both nodes.
+	 */
 	#adjust(moved: Coordinate, other: Coordinate, seconds: number): Coordinate {
 		this.#adjustments[this.#adjustmentIndex] = seconds - rawDistance(moved, other);
 		this.#adjustmentIndex = (this.#adjustmentIndex + 1) % adjustmentWindow;
@@ -107,6 +135,7 @@ export class CoordinateClient {
 		return { ...moved, Adjustment: sum / (2 * adjustmentWindow) };
 	}
 
+	/** Pulls the coordinate slightly towards the origin, so that the whole pool does not drift over time. */
 	#pullToOrigin(moved: Coordinate): Coordinate {
 		const distance = distanceSeconds(originCoordinate, moved);
 		return this.#applyForce(moved, originCoordinate, -1 * (distance / gravityRho) ** 2);
@@ -139,6 +168,7 @@ export class CoordinateClient {
 	}
 }
 
+/** Returns the distance between two coordinates without their adjustments. */
 function rawDistance(a: Coordinate, b: Coordinate): number {
 	return length(a.Vec.map((value, at) => value - (b.Vec[at] ?? 0))) + a.Height + b.Height;
 }

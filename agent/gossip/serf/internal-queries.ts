@@ -17,25 +17,30 @@ import {
 import type { Member, MemberStatus, QueryReceived } from "./member.ts";
 import type { QueryOptions, QueryReply, QueryResult } from "./query.ts";
 
+/** Serf's wire codes for the member statuses. */
 const statusNumbers: Readonly<Record<MemberStatus, number>> = { alive: 1, leaving: 2, left: 3, failed: 4 };
 
 /** Maximum number of members that a retry addresses by name. More names would not fit into a query. */
 const retriedMembersMax = 5;
 
 export interface KeyQueryOptions extends QueryOptions {
+	/** Returns true for members whose responses are neither awaited nor counted. */
 	readonly ignores?: (member: string) => boolean;
 }
 
 export interface InternalQueryDependencies {
+	/** This node's name. */
 	readonly name: string;
 	/** Returns the current keyring, or undefined in a pool without encryption. */
 	readonly keyring: () => Keyring | undefined;
 	readonly responseSizeBytesMax: number;
+	/** Stores the keys for the next start. */
 	readonly save: () => Promise<void>;
-	/** See `handleKeyQuery`. */
+	/** Resolves a key reference to its key; see `handleKeyQuery`. */
 	readonly fetchKey: ((reference: Uint8Array) => Promise<Uint8Array>) | undefined;
 	readonly members: () => readonly Member[];
 	readonly ask: (name: string, payload: Uint8Array, options: QueryOptions) => Promise<QueryResult>;
+	/** Returns the address at which other members reach us. */
 	readonly self: () => Address;
 	/** Returns the default timeout for a query to all members. */
 	readonly queryTimeoutMs: () => number;
@@ -43,7 +48,10 @@ export interface InternalQueryDependencies {
 	readonly logger: Logger;
 }
 
-/** Sends and handles Serf's internal queries, which change and list keys and determine which node owns a name. */
+/**
+ * Sends and handles Serf's internal queries. Key queries change or list the gossip encryption keys. A conflict query
+ * determines which of two nodes with the same name may keep it.
+ */
 export class InternalQueries {
 	readonly #deps: InternalQueryDependencies;
 
@@ -52,8 +60,8 @@ export class InternalQueries {
 	}
 
 	/**
-	 * Handles an internal query. Never throws; errors are logged. A `ping` needs no response other than the ack that it
-	 * requests.
+	 * Handles an internal query. Never throws; errors are logged. A `ping` needs no handling here, because it only
+	 * requests an ack, which has already been sent.
 	 */
 	handle(received: QueryReceived): void {
 		const { keyring, save, fetchKey, logger, responseSizeBytesMax } = this.#deps;
@@ -117,8 +125,8 @@ export class InternalQueries {
 	}
 
 	/**
-	 * Returns whether a majority of the responding members associate our name with our address. Returns true if the query
-	 * fails.
+	 * Resolves a name conflict by querying all members. Returns whether a majority of those that respond associate our
+	 * name with our address. Returns true if the query fails, so that the node keeps running.
 	 */
 	async isOurName(): Promise<boolean> {
 		const { ask, name, self, logger } = this.#deps;
@@ -139,7 +147,8 @@ export class InternalQueries {
 	}
 
 	/**
-	 * Responds with the member that we know by the queried name. A node does not respond to a query about its own name.
+	 * Responds to a conflict query with the member that we know by the queried name. A node does not respond to a query
+	 * about its own name, because it is a party to the conflict.
 	 */
 	#respondToConflict(received: QueryReceived): void {
 		const name = new TextDecoder().decode(received.payload);

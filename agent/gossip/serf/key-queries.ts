@@ -45,8 +45,9 @@ export async function handleKeyQuery(
 	deps: {
 		readonly keyring: Keyring | undefined;
 		/**
-		 * Resolves a key reference through a source that only trusted members can access. A member that was removed but is
-		 * still running receives every query, so queries must not contain a key that is to be kept from it.
+		 * Resolves a key reference (an identifier that does not reveal the key) through a source that only trusted members
+		 * can access. References exist because a member that was removed but is still running receives every query, so a
+		 * new key must not be sent in one.
 		 */
 		readonly fetchKey: ((reference: Uint8Array) => Promise<Uint8Array>) | undefined;
 		/** Stores the keys for the next start. Fails if they cannot be stored. */
@@ -65,8 +66,10 @@ export async function handleKeyQuery(
 	if (keyring === undefined) return failure("No keyring to modify (encryption not enabled)");
 	try {
 		const { Key } = decode(keyRequest, payload, 1);
-		const given = Key ?? new Uint8Array();
-		const key = (isKeyReference(given) ? keyring.withReference(given) : undefined) ?? given;
+		// The request holds either a key or a reference. A reference to an installed key is resolved locally.
+		const keyOrReference = Key ?? new Uint8Array();
+		const installedKey = isKeyReference(keyOrReference) ? keyring.withReference(keyOrReference) : undefined;
+		const key = installedKey ?? keyOrReference;
 
 		if (operation === "install-key" && isKeyReference(key))
 			keyring.installSecret(await fetchReferencedKey(key, deps.fetchKey));
@@ -90,6 +93,7 @@ async function fetchReferencedKey(
 	return fetchKey(reference);
 }
 
+/** Encodes the list of keys. Drops keys from the end until the response fits into `sizeBytesMax`. */
 function listKeys(keyring: Keyring, sizeBytesMax: number): Uint8Array {
 	const keys = keyring.shown.map(base64);
 	const PrimaryKey = base64(keyring.primary);

@@ -1,4 +1,4 @@
-/** Orders events across members (Lamport 1978). Starts at 1, like Serf's clock. */
+/** A logical clock that orders events across members (Lamport 1978). It starts at 1, like Serf's clock. */
 export class LamportClock {
 	#time: number;
 

@@ -6,8 +6,13 @@ import type { LamportClock } from "./lamport-clock.ts";
 import type { Member, MemberStatus, SerfEvent } from "./member.ts";
 import type { SerfSettings } from "./settings.ts";
 
+/**
+ * A member's announcement that it is joining or leaving. Intents let the pool distinguish a graceful leave from a
+ * failure. An intent about a node that is not known yet is remembered until that node joins.
+ */
 interface Intent {
 	readonly kind: "join" | "leave";
+	/** The Lamport time. Of two intents about the same node, the later one wins. */
 	readonly time: number;
 	readonly receivedMs: number;
 }
@@ -19,9 +24,11 @@ const intentsMax = 16_384;
 const statuses: readonly (MemberStatus | undefined)[] = [undefined, "alive", "leaving", "left", "failed"];
 
 /**
- * The members and their status, computed from memberlist's notifications and the members' own intents. The table stores
- * them in columns indexed by node number, at about 17 bytes per member. `Member` objects are created on demand and are
- * immutable.
+ * The members and their status, computed from the membership layer's notifications (`onJoin`, `onLeave`, `onUpdate`)
+ * and the members' own intents.
+ *
+ * To save memory, the table has one array per field, indexed by the number that `NodeDirectory` assigns to each node.
+ * That takes about 17 bytes per member. `Member` objects are created on demand and are immutable.
  */
 export class MemberTable {
 	readonly #directory: NodeDirectory;
@@ -62,7 +69,8 @@ export class MemberTable {
 	}
 
 	statusOf(name: string): MemberStatus | undefined {
-		return statuses[this.#statuses[this.#directory.numberOf(name) ?? -1] ?? 0];
+		const number = this.#directory.numberOf(name);
+		return number === undefined ? undefined : statuses[this.#statuses[number] ?? 0];
 	}
 
 	all(): readonly Member[] {
@@ -77,9 +85,9 @@ export class MemberTable {
 	}
 
 	/**
-	 * Returns the Lamport time of each member's status, by name, for a push/pull. Members that are leaving are omitted,
-	 * because the receiver would mistake their time for a join, ignore the leave intent with the same time, and report
-	 * them as failed.
+	 * Returns the Lamport time of each member's status, by name, for a push/pull (a full state exchange). Members that
+	 * are leaving are omitted: the receiver would treat their entry as a join, then ignore their leave intent because it
+	 * has the same time, and finally report them as failed.
 	 */
 	statusTimes(): ReadonlyMap<string, number> {
 		const settled = this.#numbers().filter((number) => this.#statusAt(number) !== "leaving");
@@ -93,7 +101,7 @@ export class MemberTable {
 			.map((number) => this.#nameOf(number));
 	}
 
-	/** Replaces the table's content with the other table's, like `NodeList.adopt`. */
+	/** Replaces this table's content with that of another table that shares its directory. Used in simulations. */
 	adopt(other: MemberTable): void {
 		for (const number of other.#numbers()) this.#directory.retain(number);
 		for (const number of this.#numbers()) this.#directory.release(number);
@@ -118,16 +126,16 @@ export class MemberTable {
 	}
 
 	/**
-	 * Applies the intent and returns whether it is new and must be rebroadcast. `isLeaving` means that this node really
-	 * is leaving, so an intent about it is not refuted.
+	 * Applies the intent and returns whether it is new and must be rebroadcast. `isSelfLeaving` says whether the local
+	 * node is leaving. If it is not, an intent that claims otherwise is refuted.
 	 */
 	leaveIntent({ LTime, Node, Prune }: LeaveIntent, isLeaving: boolean): boolean {
 		this.#lamport.witness(LTime);
 		const number = this.#numberOf(Node);
 		if (number === undefined) return this.#rememberIntent(Node, "leave", LTime);
 
-		// Each push/pull advances the status time of a member that has left, so that time can overtake the intent to prune
-		// it.
+		// Ignore outdated intents, except for one that prunes a member that has left. Each push/pull advances such a
+		// member's status time, so even a new prune intent can look outdated.
 		const prunesDepartedMember = Prune && this.#statusAt(number) === "left";
 		if (LTime <= (this.#statusTimes[number] as number) && !prunesDepartedMember) return false;
 		if (Node === this.#self && !isLeaving) {
@@ -168,8 +176,8 @@ export class MemberTable {
 	}
 
 	/**
-	 * Marks a member as left or failed. `isVoluntary` means that the member sent the dead message itself, so it has left
-	 * even if its intent never arrived.
+	 * Marks a member as left or failed. `isVoluntary` means that the member itself announced its departure to the
+	 * membership layer, so it counts as left even if its leave intent never arrived.
 	 */
 	onLeave(name: string, isVoluntary = false): void {
 		const number = this.#numberOf(name);
@@ -195,11 +203,7 @@ export class MemberTable {
 		const nowMs = this.#clock.monotonicMs();
 		for (const [number, goneSinceMs] of [...this.#goneSinceMs]) {
 			const { status, tags } = this.#member(number);
-			const retentionMs =
-				status === "left"
-					? this.#settings.tombstoneTimeoutMs
-					: // Consul's members announce their own reconnect timeout in the `rc_tm` tag.
-						(tryParseDurationMs(tags.get("rc_tm") ?? "") ?? this.#settings.reconnectTimeoutMs);
+			const retentionMs = status === "left" ? this.#settings.tombstoneTimeoutMs : this.#reconnectTimeoutMs(tags);
 			if (nowMs - goneSinceMs > retentionMs) this.#erase(number);
 		}
 
@@ -207,6 +211,15 @@ export class MemberTable {
 			if (nowMs - intent.receivedMs > this.#settings.recentIntentTimeoutMs) this.#intents.delete(name);
 	}
 
+	/** Returns how long a failed member is kept. Consul's members can announce their own timeout in the `rc_tm` tag. */
+	#reconnectTimeoutMs(tags: ReadonlyMap<string, string>): number {
+		return tryParseDurationMs(tags.get("rc_tm") ?? "") ?? this.#settings.reconnectTimeoutMs;
+	}
+
+	/**
+	 * Removes a member without waiting for its timeout. A member that is still leaving is removed only once its leave has
+	 * had time to spread, and only if it has not rejoined by then.
+	 */
 	#prune(number: number): void {
 		const { broadcastTimeoutMs, leavePropagateDelayMs } = this.#settings;
 		if (this.#statusAt(number) !== "leaving") {
@@ -243,7 +256,7 @@ export class MemberTable {
 		};
 	}
 
-	/** Returns undefined for a node that is not a member in this table. */
+	/** Returns a member's node number, or undefined if the node is not in this table. */
 	#numberOf(name: string): number | undefined {
 		const number = this.#directory.numberOf(name);
 		return number === undefined || (this.#statuses[number] ?? 0) === 0 ? undefined : number;
@@ -268,10 +281,14 @@ export class MemberTable {
 		this.#statuses[number] = statuses.indexOf(status);
 	}
 
+	/**
+	 * Stores an intent about an unknown node. Returns false if it is not newer than the stored one, or if there is no
+	 * room.
+	 */
 	#rememberIntent(name: string, kind: Intent["kind"], time: number): boolean {
-		const known = this.#intents.get(name);
-		if (known !== undefined && time <= known.time) return false;
-		if (known === undefined && this.#intents.size >= intentsMax) return false;
+		const stored = this.#intents.get(name);
+		if (stored !== undefined && time <= stored.time) return false;
+		if (stored === undefined && this.#intents.size >= intentsMax) return false;
 		this.#intents.set(name, { kind, time, receivedMs: this.#clock.monotonicMs() });
 		return true;
 	}
@@ -281,8 +298,9 @@ export class MemberTable {
 const tagsByMeta = new WeakMap<Uint8Array, ReadonlyMap<string, string>>();
 
 function decodeTagsCached(meta: Uint8Array): ReadonlyMap<string, string> {
-	const known = tagsByMeta.get(meta);
-	if (known !== undefined) return known;
+	const cached = tagsByMeta.get(meta);
+	if (cached !== undefined) return cached;
+
 	const tags = decodeTags(meta);
 	tagsByMeta.set(meta, tags);
 	return tags;

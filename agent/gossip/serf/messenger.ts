@@ -31,8 +31,9 @@ import type { SerfSettings } from "./settings.ts";
 
 /** Maximum number of our own queries that are open at the same time. */
 const openQueriesMax = 1_024;
+/** The hard limit for an encoded user event, regardless of the settings. */
 const eventSizeBytesCeiling = 9_216;
-/** Lowest delegate protocol version that supports relaying query responses. */
+/** The lowest version of Serf's protocol that supports relaying query responses. */
 const relayProtocolMin = 5;
 
 export interface MessengerDependencies {
@@ -48,19 +49,24 @@ export interface MessengerDependencies {
 	readonly self: () => Address;
 	readonly tags: () => ReadonlyMap<string, string>;
 	readonly members: () => readonly Member[];
+	/** Returns whether an RE2 expression matches anywhere in the text. */
 	readonly matches: (expression: string, text: string) => boolean;
 	readonly emit: (event: SerfEvent) => void;
 	/** Called with queries that Serf handles itself. */
 	readonly onInternalQuery: (received: QueryReceived) => void;
 }
 
-/** Sends and receives user events and queries. Each of them reaches every member once. */
+/**
+ * Sends and receives user events and queries. They spread by gossip, and duplicates are dropped, so that each member
+ * handles each of them once.
+ */
 export class Messenger {
 	readonly eventClock = new LamportClock();
 	readonly queryClock = new LamportClock();
 	readonly events: EventRing<{ readonly name: string; readonly payload: Uint8Array }>;
 	readonly queries: EventRing<number>;
 	readonly #deps: MessengerDependencies;
+	/** Our queries that still accept responses, by Lamport time. */
 	readonly #open = new Map<number, OpenQuery>();
 
 	constructor(deps: MessengerDependencies) {
@@ -114,7 +120,7 @@ export class Messenger {
 			Filters: encodeFilters(options),
 			Flags: options.ack === true ? queryFlag.ack : 0,
 			RelayFactor: options.relayFactor ?? 0,
-			Timeout: Math.round(timeoutMs * 1e6),
+			Timeout: Math.round(timeoutMs * 1e6), // In nanoseconds.
 			Name: name,
 			Payload: orNil(payload),
 		};
@@ -218,13 +224,13 @@ export class Messenger {
 		for (const member of this.#pickRelays(relayFactor)) this.#deps.sendTo(member.address, wrapped);
 	}
 
+	/** Returns `count` random members that can relay a response, or none if there are not enough. */
 	#pickRelays(count: number): readonly Member[] {
-		const candidates = this.#deps
-			.members()
-			.filter(
-				(member) =>
-					member.status === "alive" && member.name !== this.#deps.name && (member.versions[4] ?? 0) >= relayProtocolMin,
-			);
+		const canRelay = ({ status, name, versions }: Member) => {
+			const serfProtocolMax = versions[4] ?? 0;
+			return status === "alive" && name !== this.#deps.name && serfProtocolMax >= relayProtocolMin;
+		};
+		const candidates = this.#deps.members().filter(canRelay);
 		if (candidates.length < count) return [];
 
 		// Partial Fisher-Yates shuffle: move `count` random candidates to the front.

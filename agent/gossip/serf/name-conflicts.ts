@@ -5,8 +5,8 @@ const rememberedMs = 10 * 60_000;
 const namesMax = 16;
 
 /**
- * Records names that two members both claimed within the last ten minutes. This helps an operator find the agent that
- * stopped because of the conflict.
+ * Records names that two members both claimed within the last ten minutes. One of the two agents stops in that case,
+ * and this record helps an operator to find it.
  */
 export class NameConflicts {
 	readonly #clock: Pick<Clock, "monotonicMs">;
@@ -20,7 +20,10 @@ export class NameConflicts {
 		this.#seen.set(name, { text: `${name} ${hostPort(known)} ${hostPort(other)}`, atMs: this.#clock.monotonicMs() });
 	}
 
-	/** Returns `NAME ADDRESS ADDRESS` for each name, oldest first. */
+	/**
+	 * Returns one line for each conflict, oldest first: the name, the known member's address and the other address,
+	 * separated by spaces.
+	 */
 	recent(): readonly string[] {
 		const sinceMs = this.#clock.monotonicMs() - rememberedMs;
 		return [...this.#seen.values()].filter(({ atMs }) => atMs > sinceMs).map(({ text }) => text);

@@ -28,11 +28,13 @@ export function defaultQueryTimeoutMs(gossipIntervalMs: number, mult: number, me
 	return gossipIntervalMs * mult * Math.ceil(Math.log10(memberCount + 1));
 }
 
+/** Encodes the filters that select which members handle a query. Returns null if there are no filters. */
 export function encodeFilters({ nodes, tags }: QueryOptions): readonly Uint8Array[] | null {
-	const filters = [
-		...(nodes === undefined || nodes.length === 0 ? [] : [encode(nodeFilter, nodes, filterType.node)]),
-		...[...(tags ?? [])].map(([Tag, Expr]) => encode(tagFilter, { Tag, Expr }, filterType.tag)),
-	];
+	const hasNodes = nodes !== undefined && nodes.length > 0;
+	const nodeFilters = hasNodes ? [encode(nodeFilter, nodes, filterType.node)] : [];
+	const tagFilters = [...(tags ?? [])].map(([Tag, Expr]) => encode(tagFilter, { Tag, Expr }, filterType.tag));
+
+	const filters = [...nodeFilters, ...tagFilters];
 	return filters.length === 0 ? null : filters;
 }
 

@@ -18,7 +18,7 @@ export interface Reachability {
 
 /**
  * Sends every member the `_serf_ping` query, which requests only an ack. Resolves when the query times out. Fails like
- * `Messenger.ask`.
+ * `Messenger.sendQuery`.
  */
 export async function queryReachability(
 	deps: {

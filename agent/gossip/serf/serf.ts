@@ -40,12 +40,12 @@ const coordinatesMax = 10_000;
 export interface SerfOptions {
 	readonly swim: Omit<SwimOptions, "versions">;
 	readonly settings: SerfSettings;
-	/** Current version of the delegate protocol: 5 for a Serf agent, 4 for Consul. */
+	/** The version of Serf's protocol to speak: 5 for a standalone Serf agent, 4 for Consul. */
 	readonly protocol: 4 | 5;
 	readonly tags: ReadonlyMap<string, string>;
 	/**
-	 * The clocks of the previous run (`PoolSnapshot.clocks`), so that events and queries from that time are not reported
-	 * again.
+	 * The Lamport clocks from the previous run (`PoolSnapshot.clocks`), so that events and queries from that time are not
+	 * reported again.
 	 */
 	readonly clocks?: SnapshotClocks;
 	/** Returns whether an RE2 expression matches anywhere in the text. */
@@ -58,15 +58,20 @@ export interface SerfOptions {
 	/** Called when most members associate our name with another address. This node must then stop. */
 	readonly onNameConflict?: (() => void) | undefined;
 	/**
-	 * Returns the reason to reject a node, for example that it is in another datacenter. Joining its pool fails with this
-	 * message.
+	 * Returns the reason to reject a node (for example, that it is in another datacenter), or undefined to accept it. An
+	 * attempt to join a rejected node's pool fails with this reason as its message.
 	 */
 	readonly refuse?: (node: RemoteNode) => string | undefined;
 }
 
-/** A member of a Serf pool. Adds tags, statuses, events, queries and coordinates on top of `Swim`. */
+/**
+ * A member of a Serf pool. `Swim` provides membership and failure detection; this class adds tags, statuses, events,
+ * queries and coordinates on top. Members announce that they are joining or leaving with messages called intents, so
+ * that a graceful leave is not mistaken for a failure.
+ */
 export class Serf {
 	readonly swim: Swim;
+	/** The Lamport clock that orders intents. Events and queries have their own clocks in `messenger`. */
 	readonly clock = new LamportClock();
 	readonly nameConflicts: NameConflicts;
 	readonly messenger: Messenger;
@@ -117,6 +122,7 @@ export class Serf {
 			refuteLeave: () => this.#announceJoin(),
 		});
 
+		// The lowest, highest and current version of memberlist's protocol, followed by the same three for Serf's.
 		const versions = Uint8Array.of(1, 5, 2, 2, 5, options.protocol);
 		this.swim = new Swim({ ...swim, versions }, this.#createDelegate());
 
@@ -222,7 +228,7 @@ export class Serf {
 		this.messenger.fire(name, payload, coalesce);
 	}
 
-	/** Sends a query, like `Messenger.ask`. */
+	/** Sends a query, like `Messenger.sendQuery`. */
 	query(name: string, payload: Uint8Array, options: QueryOptions = {}): Promise<QueryResult> {
 		return this.messenger.ask(name, payload, options);
 	}
@@ -234,7 +240,7 @@ export class Serf {
 
 	/**
 	 * Determines which members receive our messages and can reply. Resolves when the query times out. Fails like
-	 * `Messenger.ask`.
+	 * `Messenger.sendQuery`.
 	 */
 	reachability(options: Pick<QueryOptions, "timeoutMs"> = {}): Promise<Reachability> {
 		return queryReachability(
@@ -254,8 +260,8 @@ export class Serf {
 	}
 
 	/**
-	 * Marks a failed member as left. With `prune`, the member is also removed. Resolves when the other members have been
-	 * notified, or after the broadcast timeout.
+	 * Marks a failed member as left. With `prune`, the member is also removed from the list. Resolves when the other
+	 * members have been notified, or after the broadcast timeout.
 	 */
 	async forceLeave(name: string, prune: boolean): Promise<void> {
 		await this.#announceLeave(name, prune);
@@ -267,7 +273,8 @@ export class Serf {
 		this.#state = "leaving";
 
 		const { settings, swim } = this.#options;
-		await this.#announceLeave(swim.name, false);
+		const prune = false;
+		await this.#announceLeave(swim.name, prune);
 		await this.swim.leave(settings.broadcastTimeoutMs);
 		if (this.swim.members.hasOthers()) await this.#pause(settings.leavePropagateDelayMs);
 		this.#state = "left";
@@ -280,6 +287,7 @@ export class Serf {
 		await this.swim.close();
 	}
 
+	/** Continues the clocks of the previous run, and ignores the events and queries that it has already seen. */
 	#restoreClocks(clocks: SnapshotClocks): void {
 		const { messenger } = this;
 		this.clock.witness(clocks.clock);
@@ -289,8 +297,14 @@ export class Serf {
 		messenger.queries.minTime = clocks.queryClock + 1;
 	}
 
+	/** Returns the callbacks through which `Swim` reports to this class and fetches its data. */
 	#createDelegate(): SwimDelegate {
 		const refuse = this.#options.refuse;
+		const admissionChecks = refuse && {
+			refuseAlive: refuse,
+			refuseMerge: (nodes: readonly RemoteNode[]) => nodes.map(refuse).find((reason) => reason !== undefined),
+		};
+
 		return {
 			meta: () => encodeTags(this.#tags),
 			onMessage: (message, from) => this.#receive(message, from),
@@ -306,12 +320,7 @@ export class Serf {
 			},
 			ackPayload: () => encode(coordinatePayload, this.coordinate, coordinateVersion),
 			onPing: (node, roundTripMs, payload) => this.#onPing(node, roundTripMs, payload),
-			...(refuse === undefined
-				? {}
-				: {
-						refuseAlive: refuse,
-						refuseMerge: (nodes: readonly RemoteNode[]) => nodes.map(refuse).find((text) => text !== undefined),
-					}),
+			...admissionChecks,
 		};
 	}
 
@@ -351,6 +360,7 @@ export class Serf {
 		return messages;
 	}
 
+	/** Encodes Serf's part of the state that two members exchange in a push/pull. */
 	#localState(): Uint8Array {
 		const state = {
 			LTime: this.clock.time,
@@ -369,11 +379,13 @@ export class Serf {
 		return encode(serfPushPull, state, serfType.pushPull);
 	}
 
+	/** Merges Serf's part of another member's state. `isJoin` means that the exchange is part of a join. */
 	#mergeRemoteState(bytes: Uint8Array, join: boolean): void {
 		if (bytes[0] !== serfType.pushPull) return;
 		const { messenger } = this;
 		const state = decode(serfPushPull, bytes, 1);
 
+		// The remote clocks hold their next unused time, so the last time that they have seen is one lower.
 		if (state.LTime > 0) this.clock.witness(state.LTime - 1);
 		if (state.EventLTime > 0) messenger.eventClock.witness(state.EventLTime - 1);
 		if (state.QueryLTime > 0) messenger.queryClock.witness(state.QueryLTime - 1);
@@ -381,11 +393,14 @@ export class Serf {
 		const times = state.StatusLTimes ?? new Map<string, number>();
 		const left = new Set(state.LeftMembers ?? []);
 		const isLeaving = this.#state !== "alive";
-		// Add 1, so that the leave wins over a join with the same Lamport time.
+		// Replay the remote statuses as intents. Add 1 to the time of a leave, so that it wins over a join with the same
+		// Lamport time.
 		for (const Node of left)
 			this.#table.leaveIntent({ LTime: (times.get(Node) ?? 0) + 1, Node, Prune: false }, isLeaving);
 		for (const [Node, LTime] of times) if (!left.has(Node)) this.#table.joinIntent({ LTime, Node });
 
+		// Replay the remote member's recent events. During a join that ignores old events, raise `minTime` first, so that
+		// they are all dropped.
 		if (join && this.#joinsIgnoringOld > 0)
 			messenger.events.minTime = Math.max(messenger.events.minTime, state.EventLTime);
 		for (const slot of state.Events ?? [])
@@ -446,7 +461,10 @@ export class Serf {
 		await Promise.race([sent, this.#pause(this.#options.settings.broadcastTimeoutMs)]);
 	}
 
-	/** Occasionally tries to rejoin one failed member. The probability grows with the share of failed members. */
+	/**
+	 * Occasionally tries to rejoin one failed member, so that the pool heals after a network partition. The probability
+	 * is the ratio of failed to live members, so each failed member is tried about once per interval across the pool.
+	 */
 	#reconnect(): void {
 		const failed = this.#table.withStatus("failed");
 		if (failed.length === 0) return;

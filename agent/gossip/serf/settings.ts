@@ -6,8 +6,11 @@ export interface SerfSettings {
 	readonly leavePropagateDelayMs: number;
 	/** Number of Lamport times for which events and queries are remembered, to detect duplicates. */
 	readonly eventBuffer: number;
+	/** How often to remove members whose timeout has passed. */
 	readonly reapIntervalMs: number;
+	/** How long to remember a join or leave announcement about a node that is not known yet. */
 	readonly recentIntentTimeoutMs: number;
+	/** How often to consider reconnecting to a failed member. */
 	readonly reconnectIntervalMs: number;
 	/** Time after which a failed member is removed. */
 	readonly reconnectTimeoutMs: number;
@@ -15,14 +18,15 @@ export interface SerfSettings {
 	readonly tombstoneTimeoutMs: number;
 	/** Maximum number of queued broadcasts of each kind. */
 	readonly queueMax: number;
+	/** The default query timeout is this times the gossip interval times the log10 of the pool size (rounded up). */
 	readonly queryTimeoutMult: number;
 	/** Maximum size of an encoded event. */
 	readonly userEventSizeBytesMax: number;
 	readonly querySizeBytesMax: number;
 	readonly queryResponseSizeBytesMax: number;
 	/**
-	 * Whether a node whose name is in use at another address polls the members, and stops if most of them recognize the
-	 * other node.
+	 * Whether to resolve name conflicts: a node whose name is also in use at another address queries the members, and
+	 * stops if most of them recognize the other node.
 	 */
 	readonly resolvesNameConflicts: boolean;
 }

@@ -24,6 +24,7 @@ interface SnapshotState {
 	readonly queryClock: number;
 }
 
+/** Serf's three Lamport clocks: for joins and leaves (`clock`), for user events, and for queries. */
 export interface SnapshotClocks {
 	readonly clock: number;
 	readonly eventClock: number;
@@ -31,13 +32,15 @@ export interface SnapshotClocks {
 }
 
 const flushIntervalMs = 500;
+/** The file is compacted when it exceeds both this size and `compactBytesPerMember` for each member. */
 const compactAboveBytes = 128 * 1024;
 const compactBytesPerMember = 256;
 /** Larger files are ignored, because we never write one that large. */
 const readSizeBytesMax = 64 * 1024 * 1024;
 
 /**
- * Stores the members and clocks in a file for the next start, in Serf's format. The pool works without the file, so a
+ * Stores the members and clocks in a file for the next start, in Serf's format. The file is an append-only list of
+ * lines such as `alive: web1 10.0.0.1:8301`, `not-alive: web1` and `clock: 42`. The pool works without the file, so a
  * failed write is only logged, and the next write replaces the whole file.
  */
 export interface PoolSnapshot {
@@ -77,6 +80,7 @@ export async function openSnapshot(deps: {
 	let needsRewrite = false;
 	const warn = (error: unknown) => logger.warn(`cannot write ${path}: ${errorMessage(error)}; will retry`);
 
+	/** Returns a line for each clock that has advanced since it was last written, and records the new values. */
 	function takeClockLines(): readonly string[] {
 		const now = deps.clocks();
 		const lines: string[] = [];
@@ -99,6 +103,7 @@ export async function openSnapshot(deps: {
 		if (needsRewrite) return rewrite();
 		if (lines.length === 0) return;
 
+		// If the append throws, the flag stays set.
 		needsRewrite = true;
 		await file.append([encodeLines(lines)]);
 		needsRewrite = false;
@@ -120,7 +125,8 @@ export async function openSnapshot(deps: {
 	}
 
 	function scheduleFlush(): void {
-		// An agent that is alone flushes less often, so that the flush shares a wake-up with its other periodic tasks.
+		// An agent that is alone in its pool flushes less often, so that the flush coincides with its other periodic tasks
+		// and the idle process wakes up less often.
 		const intervalMs = alive.size === 1 ? 2 * flushIntervalMs : flushIntervalMs;
 		timer = clock.after(untilBeatMs(intervalMs, clock), () => {
 			if (closed) return;
@@ -177,6 +183,7 @@ function parseSnapshot(content: Uint8Array | undefined, rejoinAfterLeave: boolea
 	for (const line of text.split("\n")) {
 		const [, key = "", value = ""] = /^([a-z-]+)(?:: (.*))?$/.exec(line) ?? [];
 		if (key === "alive") {
+			// The value is "NAME HOST:PORT", with brackets around an IPv6 host.
 			const [, name = "", host = "", port = ""] = /^(.*) \[?([0-9a-fA-F.:]+?)\]?:(\d+)$/.exec(value) ?? [];
 			if (name !== "") alive.set(name, { host, port: Number(port) });
 		} else if (key === "not-alive") alive.delete(value);

@@ -2,7 +2,9 @@ interface Broadcast {
 	readonly name: string | undefined;
 	readonly message: Uint8Array;
 	readonly onFinished: (() => void) | undefined;
+	/** A sequence number. Newer messages have higher ones. */
 	readonly order: number;
+	/** How many times the message has been sent. */
 	transmits: number;
 }
 
@@ -14,7 +16,10 @@ export class BroadcastQueue {
 	readonly #transmitLimit: () => number;
 	readonly #countMax: number;
 	readonly #onPush: (() => void) | undefined;
-	/** Indexed by `transmits`. Each list is sorted in the order that `take` prefers: longest first, then newest. */
+	/**
+	 * The queued messages, grouped by how many times they have been sent: `#tiers[0]` holds the unsent ones. Each tier is
+	 * sorted in the order that `take` prefers: longest first, then newest.
+	 */
 	readonly #tiers: Broadcast[][] = [];
 	readonly #byName = new Map<string, Broadcast>();
 	#count = 0;
@@ -57,7 +62,10 @@ export class BroadcastQueue {
 		this.#onPush?.();
 	}
 
-	/** Returns messages whose total size is at most `limitBytes`, including `overheadBytes` for each. */
+	/**
+	 * Returns the messages for one packet. Their total size is at most `limitBytes`, including `overheadBytes` for each.
+	 * Each counts as sent once more, and leaves the queue when it reaches the transmit limit.
+	 */
 	take(limitBytes: number, overheadBytes: number): readonly Uint8Array[] {
 		if (this.#count === 0) return [];
 
@@ -89,11 +97,8 @@ export class BroadcastQueue {
 	#insert(broadcast: Broadcast): void {
 		while (this.#tiers.length <= broadcast.transmits) this.#tiers.push([]);
 		const tier = this.#tiers[broadcast.transmits] as Broadcast[];
-		tier.splice(
-			firstIndex(tier, (other) => !isBefore(other, broadcast)),
-			0,
-			broadcast,
-		);
+		const position = firstIndex(tier, (other) => !isBefore(other, broadcast));
+		tier.splice(position, 0, broadcast);
 		this.#count++;
 	}
 
@@ -123,6 +128,7 @@ export class BroadcastQueue {
 	}
 }
 
+/** Returns whether `a` sorts before `b` within a tier: it is longer, or equally long and newer. */
 function isBefore(a: Broadcast, b: Broadcast): boolean {
 	return a.message.length > b.message.length || (a.message.length === b.message.length && a.order > b.order);
 }

@@ -3,8 +3,8 @@ import type { Announcement } from "./node-directory.ts";
 import type { PoolNode } from "./pool-node.ts";
 
 /**
- * The layer above membership, which is Serf. Its methods are only called while the membership state is consistent, so
- * they may call back into the membership layer.
+ * The callbacks through which the membership layer (`Swim`) talks to the layer above it, which is Serf. They are only
+ * called while the membership state is consistent, so they may call back into the membership layer.
  */
 export interface SwimDelegate {
 	/** Returns our metadata, at most 512 bytes, which every member receives. */
@@ -17,12 +17,17 @@ export interface SwimDelegate {
 	 * messages.
 	 */
 	broadcasts(limitBytes: number, overheadBytes: number): readonly Uint8Array[];
-	/** Returns the state that is sent with a push/pull. */
+	/**
+	 * Returns the state that is sent with a push/pull, in which two members exchange their full state. `isJoin` says
+	 * whether the exchange is part of a join.
+	 */
 	localState(join: boolean): Uint8Array;
+	/** Called with the state that the other member's delegate sent in a push/pull. */
 	mergeRemoteState(state: Uint8Array, join: boolean): void;
 	onJoin(node: PoolNode): void;
 	/** Called when a member left (`status` is `left`) or failed (`dead`). */
 	onLeave(node: PoolNode): void;
+	/** Called when a member's metadata has changed. */
 	onUpdate(node: PoolNode): void;
 	/** Called when another address claims the name of a known member. */
 	onConflict(known: PoolNode, other: { readonly name: string; readonly address: Address }): void;
@@ -31,8 +36,8 @@ export interface SwimDelegate {
 	/** Called when a member replies to a probe. */
 	onPing(node: PoolNode, roundTripMs: number, payload: Uint8Array): void;
 	/**
-	 * Returns the reason not to join a pool, for example that it is another datacenter's. The push/pull is then not
-	 * merged.
+	 * Returns the reason not to join the pool with these nodes (for example, that it belongs to another datacenter), or
+	 * undefined to join it. If there is a reason, the push/pull is not merged.
 	 */
 	refuseMerge?(nodes: readonly RemoteNode[]): string | undefined;
 	/** Returns the reason to reject a node as a member, if there is one. */

@@ -1,6 +1,7 @@
 /**
- * Returns the minimum suspicion timeout: `mult * log10(n) * probeInterval`, with the logarithm truncated to three
- * decimals.
+ * Returns the minimum time that a suspected member has to refute the suspicion:
+ * `multiplier * log10(nodeCount) * probeIntervalMs`. The logarithm is at least 1, and is truncated to three decimals as
+ * in memberlist.
  */
 export function suspicionMinMs(mult: number, nodeCount: number, probeIntervalMs: number): number {
 	const scale = Math.max(1, Math.log10(Math.max(1, nodeCount)));
@@ -8,9 +9,9 @@ export function suspicionMinMs(mult: number, nodeCount: number, probeIntervalMs:
 }
 
 /**
- * Returns the time until a suspicion expires (Lifeguard). The timeout starts at `maxMs` and shrinks to `minMs` once
- * `wanted` members have confirmed the suspicion; each confirmation shortens it less than the one before. Zero or less
- * means that it has expired.
+ * Returns the time until a suspicion expires, as defined by the Lifeguard extensions to SWIM. The timeout starts at
+ * `maxMs` and shrinks to `minMs` once `expectedConfirmations` members have confirmed the suspicion; each confirmation
+ * shortens it less than the one before. A result of zero or less means that the suspicion has expired.
  */
 export function suspicionRemainingMs(options: {
 	readonly confirmations: number;
@@ -30,7 +31,10 @@ export function retransmitLimit(mult: number, nodeCount: number): number {
 	return mult * Math.ceil(Math.log10(nodeCount + 1));
 }
 
-/** Returns the interval between push/pulls. It is longer in larger pools, because each push/pull carries more data. */
+/**
+ * Returns the interval between push/pulls (full state exchanges). It is longer in larger pools, because each push/pull
+ * carries more data.
+ */
 export function pushPullIntervalMs(intervalMs: number, nodeCount: number): number {
 	const scaleThreshold = 32;
 	if (nodeCount <= scaleThreshold) return intervalMs;

@@ -30,8 +30,12 @@ const nameSizeMax = 255;
 const metaSizeBytesMax = 512;
 
 /**
- * The pool's members, and the rules for alive, suspect and dead messages. Every change is broadcast and reported to the
- * delegate.
+ * The pool's members, and the SWIM rules for alive, suspect and dead messages. Every change is broadcast and reported
+ * to the delegate.
+ *
+ * Each message carries the incarnation of the node that it is about: a counter that only that node raises. Messages
+ * with an old incarnation are ignored, so a node can refute a claim that it is suspect or dead by announcing a higher
+ * one.
  */
 export class Members {
 	readonly list: NodeList;
@@ -119,8 +123,8 @@ export class Members {
 	}
 
 	/**
-	 * Applies an alive message. `own` means that we created the message about ourselves, rather than receiving it from
-	 * another member.
+	 * Applies an alive message. `isLocal` means that we created the message about ourselves, rather than receiving it
+	 * from another member.
 	 */
 	alive(message: Alive, { own } = { own: false }): void {
 		if (this.#leaving && message.Node === this.#name) return;
@@ -148,11 +152,14 @@ export class Members {
 			return;
 		}
 
+		// Ignore outdated messages. One with the current incarnation still matters if it is about us, because we may have
+		// to refute it, or if the node has taken over the name at a new address.
 		const isSelf = node.name === this.#name;
 		if (message.Incarnation < node.incarnation && isSelf) return;
 		if (message.Incarnation <= node.incarnation && !isSelf && !moved) return;
 		this.#endSuspicion(node.name);
 
+		// Another member is spreading a message about us. Refute it, unless it only repeats our own announcement.
 		if (isSelf && !own) {
 			const isEcho =
 				message.Incarnation === node.incarnation &&
@@ -172,6 +179,9 @@ export class Members {
 		else if (!sameBytes(before.meta, announced.meta)) this.#delegate.onUpdate(node);
 	}
 
+	/**
+	 * Applies a suspect message: starts a suspicion, confirms a running one, or refutes the message if it is about us.
+	 */
 	suspect(message: Suspect): void {
 		const node = this.list.get(message.Node);
 		if (node === undefined || message.Incarnation < node.incarnation) return;
@@ -220,13 +230,14 @@ export class Members {
 	 */
 	findProtocolConflict(states: readonly NodeState[]): string | undefined {
 		const versions: Uint8Array[] = [];
-		// Nearly all members have the same versions, so comparing with the last one removes most duplicates.
+		// Nearly all members have the same versions, so skipping entries that equal the previous one removes most
+		// duplicates.
 		const add = (next: Uint8Array) => {
 			const last = versions.at(-1);
 			if (last === undefined || !sameBytes(last, next)) versions.push(next);
 		};
 
-		for (const { State, Vsn } of states) if (State === 0) add(Vsn ?? new Uint8Array());
+		for (const { State, Vsn } of states) if (statusFromWire(State) === "alive") add(Vsn ?? new Uint8Array());
 		for (const node of this.list.all()) if (node.status === "alive") add(node.announcement.versions);
 		return findVersionConflict(versions);
 	}
@@ -247,6 +258,10 @@ export class Members {
 		return this.list.add(announced, this.#clock.monotonicMs());
 	}
 
+	/**
+	 * Returns whether a node at another address may take over this node's name: the node must have left, or have been
+	 * dead for longer than `deadNodeReclaimMs`.
+	 */
 	#mayChangeAddress(node: PoolNode): boolean {
 		if (node.status === "left") return true;
 		const reclaimMs = this.#settings.deadNodeReclaimMs;
@@ -270,13 +285,15 @@ export class Members {
 
 		this.#broadcast(node.name, encode(dead, message, messageType.dead), onSent);
 		node.setIncarnation(message.Incarnation);
+		// A node that declares itself dead is leaving gracefully.
 		this.#setStatus(node, message.From === message.Node ? "left" : "dead");
 		this.#delegate.onLeave(node);
 	}
 
 	/**
-	 * Refutes an accusation by announcing a higher incarnation. Only the node itself may raise its incarnation, and a
-	 * higher one overrides the other members' messages (SWIM §4.2).
+	 * Refutes a claim about us by announcing a higher incarnation. Only the node itself may raise its incarnation, and a
+	 * higher one overrides the other members' messages (SWIM §4.2). Being accused suggests that we are slow, so it also
+	 * worsens our health score.
 	 */
 	#refute(self: MutableNode, accusedIncarnation: number): void {
 		this.#incarnation = Math.max(this.#incarnation, accusedIncarnation) + 1;
@@ -290,8 +307,11 @@ export class Members {
 		const { suspicionMult, suspicionMaxTimeoutMult, probeIntervalMs } = this.#settings;
 		const count = this.list.size;
 		const minMs = suspicionMinMs(suspicionMult, count, probeIntervalMs);
-		// A small pool does not have enough members to confirm the suspicion.
-		const wanted = count - 2 < suspicionMult - 2 ? 0 : suspicionMult - 2;
+
+		// Only members other than the suspect and us can confirm. If there are too few, expect no confirmations.
+		const possibleConfirmations = count - 2;
+		const desiredConfirmations = suspicionMult - 2;
+		const wanted = possibleConfirmations < desiredConfirmations ? 0 : desiredConfirmations;
 		const { incarnation } = node;
 
 		return new Suspicion({
@@ -346,8 +366,9 @@ function areValidVersions(versions: Uint8Array): boolean {
 }
 
 /**
- * Returns why the members' versions are incompatible, or undefined. For memberlist's protocol (from byte 0) and the
- * delegate's (from byte 3), every member's current version must be in the range that all members support.
+ * Returns why the members' versions are incompatible, or undefined if they are compatible. Each entry has the lowest,
+ * highest and current version of memberlist's protocol (from byte 0) and of the delegate's (from byte 3). For both
+ * protocols, every member's current version must be in the range that all members support.
  */
 function findVersionConflict(versions: readonly Uint8Array[]): string | undefined {
 	for (const layer of [0, 3]) {

@@ -16,19 +16,20 @@ export interface Announcement {
 
 interface Entry {
 	readonly name: string;
-	/** The newest announcement. Older ones live as long as a member refers to them. */
+	/** The newest announcement. Older ones stay in memory as long as a table still refers to them. */
 	announcement: Announcement | undefined;
 	refCount: number;
 }
 
 /**
- * Stores each node's name and announcement once, however many tables or members refer to it. Each name is assigned a
- * small number, so that a member can keep its view of the nodes in arrays. The tables of one pool share a directory; in
- * simulations, many members share one.
+ * Stores each node's name and announcement once, however many tables refer to it. Each name is assigned a small number,
+ * so that the tables (`NodeList`, `MemberTable`) can store their data in compact arrays, called columns, indexed by
+ * that number. The tables of one pool share a directory; in simulations, many members share one.
  */
 export class NodeDirectory {
 	readonly #numbers = new Map<string, number>();
 	readonly #entries: (Entry | undefined)[] = [];
+	/** Released numbers that can be reused. */
 	readonly #free: number[] = [];
 	/** The most recently stored versions, shared because they are identical for nearly all nodes. */
 	#versions = new Uint8Array();
@@ -38,8 +39,8 @@ export class NodeDirectory {
 	}
 
 	/**
-	 * Returns the name's number and increments its reference count. The number stays assigned to the name until `release`
-	 * has been called for every reference.
+	 * Returns the name's number, assigning one if necessary, and increments its reference count. The number stays
+	 * assigned to the name until `release` has been called for every reference.
 	 */
 	take(name: string): number {
 		const known = this.#numbers.get(name);
@@ -67,8 +68,8 @@ export class NodeDirectory {
 	}
 
 	/**
-	 * Returns the stored announcement with this content, so that all members share one object. Copies the bytes if the
-	 * content is new.
+	 * Returns the stored announcement with this content, so that all tables share one object. If the content is new,
+	 * stores a copy and returns that.
 	 */
 	announcement(number: number, announced: Announcement): Announcement {
 		const entry = this.#entries[number];
@@ -102,14 +103,17 @@ export function withRoom<T extends Column>(column: T, number: number): T {
 	return longer;
 }
 
-/** Makes room for `number` in an array of objects, in place. */
+/** Extends an array of objects in place, so that it has the index `number`. */
 export function makeRoom<T>(column: (T | undefined)[], number: number): void {
 	if (number < column.length) return;
 	const length = grownLength(number);
 	while (column.length < length) column.push(undefined);
 }
 
-/** Returns a quarter more than is needed, so that adding nodes one by one takes linear time overall. */
+/**
+ * Returns a column length that is about a quarter more than the index `number` needs, so that adding nodes one by one
+ * takes linear time overall.
+ */
 function grownLength(number: number): number {
 	return Math.ceil((number + 1) * 1.25) + 7;
 }

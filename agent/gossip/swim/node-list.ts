@@ -3,9 +3,9 @@ import { type Announcement, makeRoom, type NodeDirectory, withRoom } from "./nod
 import { isGone, type NodeStatus, type PoolNode, statusFromWire, statusToWire } from "./pool-node.ts";
 
 /**
- * One member's view of the nodes, in columns indexed by node number. It takes about 18 bytes per node, plus a
- * `goneSinceMs` entry for nodes that are dead or have left. States are stored as the wire value plus 1, so that 0 means
- * an unknown node.
+ * One member's view of the nodes. To save memory, there is one array per field, indexed by the number that
+ * `NodeDirectory` assigns to each node. That takes about 18 bytes per node, plus a `goneSinceMs` entry for nodes that
+ * are dead or have left. States are stored as the wire value plus 1, so that 0 means an unknown node.
  */
 class Columns {
 	announcements: (Announcement | undefined)[] = [];
@@ -89,7 +89,10 @@ export class NodeList {
 
 	get(name: string): MutableNode | undefined {
 		const number = this.directory.numberOf(name);
-		return number === undefined || (this.#columns.states[number] ?? 0) === 0 ? undefined : this.#view(number);
+		if (number === undefined) return undefined;
+
+		const isInList = (this.#columns.states[number] ?? 0) !== 0;
+		return isInList ? this.#view(number) : undefined;
 	}
 
 	/** Iterates over the nodes in probe order. */
@@ -98,8 +101,8 @@ export class NodeList {
 	}
 
 	/**
-	 * Adds a node that is not in the list, with the status `dead`. It is inserted at a random position in the probe
-	 * order, so that the time until its first probe is bounded (SWIM §4.3).
+	 * Adds a node that is not in the list. Its status starts as `dead`, so that marking it alive counts as a join. It is
+	 * inserted at a random position in the probe order, so that the time until its first probe is bounded (SWIM §4.3).
 	 */
 	add(announced: Announcement, nowMs: number): MutableNode {
 		const number = this.directory.take(announced.name);
@@ -127,8 +130,8 @@ export class NodeList {
 	}
 
 	/**
-	 * Returns the next node to probe. After each round, the nodes for which `shouldForget` is true are removed and the
-	 * order is shuffled.
+	 * Returns the next node in the probe order for which `shouldProbe` is true. After each pass through the list, the
+	 * nodes for which `shouldForget` is true are removed and the order is shuffled.
 	 */
 	nextToProbe(
 		shouldProbe: (node: PoolNode) => boolean,

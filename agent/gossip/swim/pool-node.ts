@@ -13,12 +13,14 @@ export interface PoolNode {
 	readonly name: string;
 	/** The member's description of itself. */
 	readonly announcement: Announcement;
+	/** A counter that only the member itself raises, to override older messages about it. */
 	readonly incarnation: number;
 	readonly status: NodeStatus;
 	/** Monotonic time at which it was declared dead or left the pool; undefined for other members. */
 	readonly goneSinceMs: number | undefined;
 }
 
+/** The statuses in the order of their wire values. */
 const states: readonly NodeStatus[] = ["alive", "suspect", "dead", "left"];
 
 export function statusFromWire(state: number): NodeStatus | undefined {
@@ -56,14 +58,18 @@ export function aliveMessage({ name, incarnation, announcement }: PoolNode): Ali
 	};
 }
 
-/** Returns the node's entry for a push/pull. */
+/** Returns the node's entry for a push/pull (a full state exchange). */
 export function toNodeState(node: PoolNode): NodeState {
 	const { Incarnation, Addr, Port, Meta, Vsn } = aliveMessage(node);
 	return { Name: node.name, Addr, Port, Meta, Incarnation, State: statusToWire(node.status), Vsn };
 }
 
-/** Returns whether the member's highest protocol version supports the feature. */
+/**
+ * Returns whether the member's highest protocol version supports the feature: pings over TCP (`streamPing`), negative
+ * acks for indirect pings (`nack`), or packet checksums (`crc`).
+ */
 export function supports(node: Pick<Announcement, "versions">, feature: "streamPing" | "nack" | "crc"): boolean {
-	const needed = { streamPing: 3, nack: 4, crc: 5 }[feature];
-	return (node.versions[1] ?? 0) >= needed;
+	const requiredVersion = { streamPing: 3, nack: 4, crc: 5 }[feature];
+	const highestVersion = node.versions[1] ?? 0;
+	return highestVersion >= requiredVersion;
 }

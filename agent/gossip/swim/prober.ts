@@ -36,6 +36,7 @@ export interface ProberDependencies {
 	readonly awareness: Awareness;
 	readonly delegate: SwimDelegate;
 	readonly logger: Logger;
+	/** Sends the messages in a packet. `node` is the recipient, if known, and determines which features are used. */
 	readonly send: (to: Address, messages: readonly Uint8Array[], node?: Announcement) => void;
 	/** Sends the ping over a stream. Resolves to true if the matching ack arrived. */
 	readonly pingByStream: (to: Address, ping: Ping, timeoutMs: number) => Promise<boolean>;
@@ -44,8 +45,12 @@ export interface ProberDependencies {
 }
 
 /**
- * Detects unresponsive members. It probes one member per interval: first directly, then through other members and over
- * a stream (SWIM §3, Lifeguard §IV).
+ * Detects unresponsive members (SWIM §3, Lifeguard §IV). It probes one member per interval with a direct ping. If no
+ * ack arrives in time, it requests that other members ping it, and also pings it over a TCP stream. A member that does
+ * not reply on any path becomes suspect.
+ *
+ * A member that pings on our behalf sends a nack if it gets no reply either. Missing nacks therefore suggest that the
+ * problem is on our side, and worsen our own health score (`Awareness`).
  */
 export class Prober {
 	readonly #deps: ProberDependencies;
@@ -67,13 +72,14 @@ export class Prober {
 		if (this.#isProbing) return;
 		const { members, settings, clock, name } = this.#deps;
 
-		const shouldForget = (node: PoolNode) =>
-			clock.monotonicMs() - (node.goneSinceMs ?? Number.POSITIVE_INFINITY) > settings.gossipToTheDeadMs;
+		const shouldForget = ({ goneSinceMs }: PoolNode) =>
+			goneSinceMs !== undefined && clock.monotonicMs() - goneSinceMs > settings.gossipToTheDeadMs;
 		const node = members.list.nextToProbe((other) => other.name !== name && !isGone(other), shouldForget);
 		if (node !== undefined) this.#probe(node);
 	}
 
 	onPing(message: Ping, from: Address): void {
+		// Ignore a ping for another name, which was meant for a node that previously had our address.
 		if (message.Node !== "" && message.Node !== this.#deps.name) return;
 		this.#deps.send(replyAddress(message, from), [encode(ack, this.buildAck(message), messageType.ack)]);
 	}
@@ -156,7 +162,12 @@ export class Prober {
 					if (isAcked) {
 						awareness.apply(-1);
 						this.#deps.logger.warn(`${name} replied over TCP but not over UDP; the network may be misconfigured`);
-					} else this.#fail(name, expectedNacks === 0 ? 1 : Math.max(0, expectedNacks - nacks));
+						return;
+					}
+
+					// Each missing nack counts against our own health. If none was expected, the failed probe counts once.
+					const awarenessDelta = expectedNacks === 0 ? 1 : Math.max(0, expectedNacks - nacks);
+					this.#fail(name, awarenessDelta);
 				});
 			},
 		});
@@ -168,6 +179,7 @@ export class Prober {
 		if (node.status === "suspect") messages.push(this.#suspectMessage(node));
 		send(announcement.address, messages, announcement);
 
+		// If the direct ping gets no ack in time, try through other members and over a stream.
 		const indirectTimer = clock.after(Math.min(settings.probeTimeoutMs, intervalMs), () => {
 			expectedNacks = this.#requestIndirectPings(announcement, message);
 			if (!settings.streamPings || !supports(announcement, "streamPing")) return;
@@ -176,7 +188,9 @@ export class Prober {
 		});
 	}
 
-	/** Asks other members to ping the node. Returns how many of them will send a nack if they get no reply either. */
+	/**
+	 * Requests that other members ping the node. Returns how many of them will send a nack if they get no reply either.
+	 */
 	#requestIndirectPings(node: Announcement, message: Ping): number {
 		const { members, settings, send, name } = this.#deps;
 		const helpers = members.list.sample(

@@ -1,7 +1,7 @@
 import type { Connection } from "../../../lib/env/index.ts";
 
 const streamsMax = 128;
-/** Leaves room for two messages of the largest size. */
+/** Maximum total size of the data received on all streams. It leaves room for two messages of the largest size. */
 const bytesMax = 40 * 1024 * 1024;
 
 type Stream = Pick<Connection, "remote" | "close">;
@@ -16,8 +16,9 @@ export class ServedStreams {
 	#bytes = 0;
 
 	/**
-	 * Returns whether the stream may be served. If all slots are taken, it may evict a stream from the address that holds
-	 * the most.
+	 * Returns whether the stream may be served. If all slots are taken, closes a stream from the host that has the most,
+	 * provided that this host would still have at least as many as the new stream's host. Otherwise, the new stream is
+	 * rejected.
 	 */
 	admit(stream: Stream): boolean {
 		if (this.#sizes.size >= streamsMax) {

@@ -2,21 +2,28 @@
 export interface SwimSettings {
 	/** Time limit for one exchange over a stream. */
 	readonly streamTimeoutMs: number;
-	/** Number of members that are asked to ping an unresponsive member for us. */
+	/** Number of members that ping an unresponsive member on our behalf. */
 	readonly indirectChecks: number;
 	/** Multiplied by the log10 of the pool size (rounded up) to give the number of times that a broadcast is sent. */
 	readonly retransmitMult: number;
+	/** Multiplied by the probe interval and the log10 of the pool size to give the minimum suspicion timeout. */
 	readonly suspicionMult: number;
-	/** The maximum suspicion timeout as a multiple of the minimum (Lifeguard). With 1, confirmations have no effect. */
+	/**
+	 * The maximum suspicion timeout, as a multiple of the minimum. Confirmations from other members shorten the timeout
+	 * towards the minimum (Lifeguard), so with 1 they have no effect.
+	 */
 	readonly suspicionMaxTimeoutMult: number;
+	/** How often to exchange the full state with a random member. Large pools use a multiple of this. */
 	readonly pushPullIntervalMs: number;
 	readonly probeIntervalMs: number;
+	/** How long to wait for the ack to a direct ping before trying other paths. */
 	readonly probeTimeoutMs: number;
+	/** Number of random members that each round of gossip is sent to. */
 	readonly gossipNodes: number;
 	readonly gossipIntervalMs: number;
 	/** How long dead members still receive gossip, so that one that was wrongly declared dead can refute it. */
 	readonly gossipToTheDeadMs: number;
-	/** Upper limit (exclusive) of the health score (Lifeguard); 1 turns the score off. */
+	/** The exclusive upper limit of this member's health score (see `Awareness`); 1 turns the score off. */
 	readonly awarenessMax: number;
 	/** How long a dead member's name stays reserved for its address; 0 means forever. */
 	readonly deadNodeReclaimMs: number;

@@ -22,7 +22,8 @@ export interface StreamExchangeDependencies {
 }
 
 /**
- * Exchanges push/pulls, pings and user messages over streams. Each stream carries one request and at most one reply.
+ * Exchanges push/pulls, pings and user messages over TCP streams. In a push/pull, two members send each other their
+ * full state. Each stream carries one request and at most one reply.
  */
 export class StreamExchange {
 	readonly #deps: StreamExchangeDependencies;
@@ -33,8 +34,8 @@ export class StreamExchange {
 	}
 
 	/**
-	 * Sends our state to another member and merges its state. Fails without merging if the reply is missing, is an error,
-	 * or is rejected by us.
+	 * Sends our state to another member and merges its state into ours. `join` says whether we are joining its pool.
+	 * Fails without merging if there is no reply, if the reply is an error, or if we reject the other member's state.
 	 */
 	async pushPull(to: Address, join: boolean): Promise<void> {
 		const reply = await this.#request(to, this.#localState(join), this.#deps.settings.streamTimeoutMs);
@@ -58,7 +59,8 @@ export class StreamExchange {
 		try {
 			const message = await this.#read(connection);
 			if (message.kind === "pushPull") {
-				await connection.write(encodeStream(this.#localState(false), framing));
+				const isJoin = false;
+				await connection.write(encodeStream(this.#localState(isJoin), framing));
 				this.#merge(message);
 			} else if (message.kind === "ping") {
 				await connection.write(encodeStream({ kind: "ack", ack: this.#deps.buildAck(message.ping) }, framing));
@@ -124,8 +126,8 @@ export class StreamExchange {
 
 	#merge({ nodes, userState, join }: PushPull): void {
 		const { members, delegate } = this.#deps;
-		const rejection =
-			members.findProtocolConflict(nodes) ?? (join ? delegate.refuseMerge?.(toRemoteNodes(nodes)) : undefined);
+		let rejection = members.findProtocolConflict(nodes);
+		if (join) rejection ??= delegate.refuseMerge?.(toRemoteNodes(nodes));
 		if (rejection !== undefined) throw new DiscoError("PUSH_PULL_REFUSED", rejection);
 
 		members.merge(nodes);

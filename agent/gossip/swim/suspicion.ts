@@ -1,7 +1,10 @@
 import type { Clock, Timer } from "../../../lib/env/index.ts";
 import { suspicionRemainingMs } from "./formulas.ts";
 
-/** Times the period in which a suspect member can refute the suspicion. Each additional accuser shortens it. */
+/**
+ * Times the period in which a suspect member can refute the suspicion before it is declared dead. The period starts at
+ * `maxMs`, and each additional member that confirms the suspicion shortens it towards `minMs`.
+ */
 export class Suspicion {
 	readonly #clock: Clock;
 	readonly #wanted: number;
@@ -14,8 +17,9 @@ export class Suspicion {
 
 	constructor(options: {
 		readonly clock: Clock;
+		/** The member that first raised the suspicion. */
 		readonly from: string;
-		/** Number of confirmations that shorten the time to `minMs`. */
+		/** Number of confirmations at which the period reaches `minMs`. With 0, it is `minMs` from the start. */
 		readonly wanted: number;
 		readonly minMs: number;
 		readonly maxMs: number;
@@ -33,7 +37,10 @@ export class Suspicion {
 		this.#timer = clock.after(wanted < 1 ? minMs : maxMs, onTimeout);
 	}
 
-	/** Counts a confirmation. Returns whether it is new and must be rebroadcast. */
+	/**
+	 * Counts a confirmation. Returns true if it counted, in which case it must be rebroadcast. It does not count if it is
+	 * a duplicate, or if there are already enough.
+	 */
 	confirm(from: string): boolean {
 		if (this.#accusers.size > this.#wanted || this.#accusers.has(from)) return false;
 		this.#accusers.add(from);

@@ -15,7 +15,10 @@ import { Prober } from "./prober.ts";
 import type { SwimSettings } from "./settings.ts";
 import { StreamExchange } from "./stream-exchange.ts";
 
-/** The size of a compound message's header, and its overhead for each contained message. */
+/**
+ * A compound message packs several messages into one packet. These are the size of its header, and its overhead for
+ * each contained message.
+ */
 const compoundHeaderBytes = 2;
 const compoundMessageBytes = 2;
 
@@ -54,7 +57,7 @@ export class Swim {
 	#advertise: Address;
 	#closed = false;
 	#latenessMaxMs = 0;
-	/** The time of the last gossip round. Only set while gossip is suspended. */
+	/** When gossip was suspended because there was nothing to send. Undefined while gossip is running. */
 	#suspendedMs: number | undefined;
 
 	constructor(options: SwimOptions, delegate: SwimDelegate) {
@@ -142,7 +145,8 @@ export class Swim {
 		let joined = 0;
 		for (const address of addresses) {
 			try {
-				await this.#streams.pushPull(address, true);
+				const isJoin = true;
+				await this.#streams.pushPull(address, isJoin);
 				joined++;
 			} catch (error) {
 				failures.push(`failed to join ${formatAddress(address)}: ${errorMessage(error)}`);
@@ -155,10 +159,12 @@ export class Swim {
 
 	/** Announces that we are leaving, and waits up to `timeoutMs` for the message to be sent often enough. */
 	async leave(timeoutMs: number): Promise<void> {
-		const others = this.members.hasOthers();
+		const hasOthers = this.members.hasOthers();
 		const sent = this.members.announceLeave();
-		if (others)
-			await Promise.race([sent, new Promise<void>((resolve) => this.#options.clock.after(timeoutMs, resolve))]);
+		if (!hasOthers) return;
+
+		const timeout = new Promise<void>((resolve) => this.#options.clock.after(timeoutMs, resolve));
+		await Promise.race([sent, timeout]);
 	}
 
 	/** Announces our changed metadata to the other members. */
@@ -216,7 +222,10 @@ export class Swim {
 		else this.#options.logger.debug(`unknown message type ${type} from ${formatAddress(from)}`);
 	}
 
-	/** Gossips until nothing is left to send, so that a quiet pool does not wake the process. */
+	/**
+	 * Runs gossip rounds until nothing is left to send, then suspends them, so that a quiet pool does not wake the
+	 * process.
+	 */
 	#startGossip(firstMs?: number): void {
 		const { clock, settings } = this.#options;
 		const round = () => {
@@ -233,7 +242,10 @@ export class Swim {
 		const { members } = this;
 		const receivesGossip = (node: PoolNode) => {
 			if (node.name === name || node.status === "left") return false;
-			return clock.monotonicMs() - (node.goneSinceMs ?? Number.POSITIVE_INFINITY) <= settings.gossipToTheDeadMs;
+
+			// Members that were recently declared dead still receive gossip, so that they can refute it.
+			const { goneSinceMs } = node;
+			return goneSinceMs === undefined || clock.monotonicMs() - goneSinceMs <= settings.gossipToTheDeadMs;
 		};
 
 		for (const { announcement } of members.list.sample(settings.gossipNodes, receivesGossip)) {
@@ -251,10 +263,13 @@ export class Swim {
 		const { settings, framing } = this.#options;
 		const freeBytes = settings.packetSizeBytesMax - usedBytes - compoundHeaderBytes - overheadBytes(framing);
 
-		const own = this.members.broadcasts.take(freeBytes, compoundMessageBytes);
-		const ownBytes = own.reduce((sum, message) => sum + compoundMessageBytes + message.length, 0);
-		const others = this.#delegate.broadcasts(freeBytes - ownBytes, compoundMessageBytes + 1);
-		return others.length === 0 ? own : [...own, ...others.map(userMessage)];
+		const membershipMessages = this.members.broadcasts.take(freeBytes, compoundMessageBytes);
+		const membershipBytes = membershipMessages.reduce((sum, message) => sum + compoundMessageBytes + message.length, 0);
+
+		// The delegate's messages fill the rest. Each needs one more byte, for the type that `userMessage` adds.
+		const delegateMessages = this.#delegate.broadcasts(freeBytes - membershipBytes, compoundMessageBytes + 1);
+		if (delegateMessages.length === 0) return membershipMessages;
+		return [...membershipMessages, ...delegateMessages.map(userMessage)];
 	}
 
 	/** Sends the messages and fills the rest of the packet with broadcasts. */
@@ -275,7 +290,8 @@ export class Swim {
 		const [node] = this.members.list.sample(1, ({ status, name }) => status === "alive" && name !== this.#options.name);
 		if (node === undefined) return;
 		try {
-			await this.#streams.pushPull(node.announcement.address, false);
+			const isJoin = false;
+			await this.#streams.pushPull(node.announcement.address, isJoin);
 		} catch (error) {
 			this.#options.logger.debug(`push/pull with ${node.name} failed: ${errorMessage(error)}`);
 		}
@@ -306,6 +322,7 @@ export class Swim {
 	}
 }
 
+/** Prefixes one of the delegate's messages with the `user` type byte. */
 function userMessage(message: Uint8Array): Uint8Array {
 	const whole = new Uint8Array(1 + message.length);
 	whole[0] = messageType.user;

@@ -2,10 +2,13 @@ import { openAesGcm, sealAesGcm } from "../../../lib/crypto/index.ts";
 import type { Random } from "../../../lib/env/index.ts";
 import type { Keyring } from "./keyring.ts";
 
-/** An encrypted message consists of a version byte, the nonce, the ciphertext and the tag. */
+/**
+ * The sizes of the AES-GCM nonce and tag. An encrypted message consists of a version byte, the nonce, the ciphertext
+ * and the tag.
+ */
 const nonceSizeBytes = 12;
 const tagSizeBytes = 16;
-/** Number of bytes that version 1 adds to a message. */
+/** Number of bytes that encryption adds to a message in format version 1. */
 export const encryptionOverheadBytes = 1 + nonceSizeBytes + tagSizeBytes;
 
 /** Encrypts with the primary key, using format version 1, which has no padding. */
@@ -20,7 +23,10 @@ export function encrypt(plain: Uint8Array, keyring: Keyring, additionalData: Uin
 	return encrypted;
 }
 
-/** Decrypts format version 0 or 1, trying each key in turn. Returns undefined if no key works. */
+/**
+ * Decrypts a message in format version 0 (padded) or 1 (unpadded), trying each key in turn. Returns undefined if no key
+ * works.
+ */
 export function decrypt(encrypted: Uint8Array, keyring: Keyring, additionalData: Uint8Array): Uint8Array | undefined {
 	const version = encrypted[0];
 	if ((version !== 0 && version !== 1) || encrypted.length < encryptionOverheadBytes) return undefined;
@@ -36,6 +42,7 @@ export function decrypt(encrypted: Uint8Array, keyring: Keyring, additionalData:
 
 /** Removes PKCS7 padding, whose last byte is the number of added bytes. */
 function withoutPadding(padded: Uint8Array): Uint8Array | undefined {
-	const added = padded[padded.length - 1] ?? 0;
-	return added === 0 || added > 16 || added > padded.length ? undefined : padded.subarray(0, padded.length - added);
+	const paddingBytes = padded[padded.length - 1] ?? 0;
+	const isValid = paddingBytes > 0 && paddingBytes <= 16 && paddingBytes <= padded.length;
+	return isValid ? padded.subarray(0, padded.length - paddingBytes) : undefined;
 }

@@ -8,12 +8,16 @@ import { compress, decompress } from "./lzw.ts";
 import { compressed, messageType } from "./messages.ts";
 
 /**
- * Describes how a pool wraps its packets and streams. All members must have the same label and share a key. Callers
- * must not cache the keys and settings, because they may change while the pool is open.
+ * Describes how a pool wraps its packets and streams: with a label, encryption and compression. All members must have
+ * the same label and share a key. Callers must not cache the keys and settings, because they may change while the pool
+ * is open.
  */
 export interface Framing {
 	readonly random: Random;
-	/** Empty in pools of Serf and Consul; at most 255 bytes. */
+	/**
+	 * A name of at most 255 bytes that precedes each packet, to keep pools apart. It is empty in Serf's and Consul's
+	 * pools.
+	 */
 	readonly label: string;
 	/** Undefined in a pool without encryption. */
 	readonly keyring: Keyring | undefined;
@@ -27,8 +31,8 @@ export interface Framing {
 const labelEncoder = new TextEncoder();
 
 /**
- * Returns the unencrypted header with the label: the byte `f4`, the label's length, the label. Empty if there is no
- * label.
+ * Returns the unencrypted header that carries the label: the type byte `hasLabel`, the label's length, and the label.
+ * The header is empty if there is no label.
  */
 export function labelHeader(label: string): Uint8Array {
 	if (label === "") return new Uint8Array();
@@ -49,6 +53,7 @@ export function skipLabel(wrapped: Uint8Array, label: string): number {
 	return header.length;
 }
 
+/** Returns the label as AES-GCM additional data, so that it is authenticated although it is not encrypted. */
 export function additionalData(label: string): Uint8Array {
 	return labelEncoder.encode(label);
 }
@@ -94,7 +99,10 @@ export function checkCrc(body: Uint8Array): Uint8Array {
 	return message;
 }
 
-/** Joins at most 255 messages of at most 65,535 bytes each into one. */
+/**
+ * Joins at most 255 messages of at most 65,535 bytes each into a compound message: the type byte, the number of
+ * messages, the two-byte length of each, and then the messages themselves.
+ */
 export function makeCompound(messages: readonly Uint8Array[]): Uint8Array {
 	const size = messages.reduce((sum, message) => sum + 2 + message.length, 2);
 	const compound = new Uint8Array(size);

@@ -3,12 +3,12 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { sameBytes } from "../../util/same-bytes.ts";
 
 /**
- * The keys of a pool. The first (primary) key encrypts, and every key is tried for decryption. Error messages never
- * contain keys.
+ * The gossip encryption keys of a pool. The first (primary) key encrypts, and every key is tried for decryption. Error
+ * messages never contain keys.
  */
 export class Keyring {
 	#keys: readonly Uint8Array[];
-	/** The keys that must not be revealed in key listings yet. */
+	/** The keys that must not be revealed in key listings yet, because a removed member could still read those. */
 	#secret: readonly Uint8Array[] = [];
 
 	constructor(primary: Uint8Array, others: readonly Uint8Array[] = []) {
@@ -30,8 +30,9 @@ export class Keyring {
 	}
 
 	/**
-	 * The keys as they appear in a listing that other members can read. A secret key is replaced by its reference until
-	 * it becomes the primary key; from then on, only members that already have it can decrypt the listing.
+	 * The keys as they appear in a listing that other members can read. A secret key is replaced by its reference (an
+	 * identifier that does not reveal it) until it becomes the primary key. From then on it is safe to list, because only
+	 * members that already have it can decrypt the listing.
 	 */
 	get shown(): readonly Uint8Array[] {
 		return this.#keys.map((key) => (this.#isSecret(key) ? keyReference(key) : key));
@@ -42,7 +43,7 @@ export class Keyring {
 		return this.#keys.find((key) => sameBytes(keyReference(key), reference));
 	}
 
-	/** Like `install`, for a key that must be kept secret from some members. */
+	/** Like `install`, but hides the key from listings until it becomes the primary key. */
 	installSecret(key: Uint8Array): void {
 		if (this.has(key)) return;
 		this.install(key);

@@ -1,8 +1,9 @@
 import { DiscoError } from "../../../lib/errors.ts";
 
 /**
- * LZW as used by GIF and memberlist: least significant bit first, with 8-bit literals. Code 256 clears the table, and
- * 257 ends the data. Codes grow from 9 to 12 bits.
+ * LZW compression as used by GIF and memberlist: least significant bit first, with 8-bit literals. Codes 0 to 255 stand
+ * for single bytes, code 256 clears the table, and 257 ends the data. Each higher code is defined on the fly, as an
+ * earlier code plus one more byte. Codes grow from 9 to 12 bits as the table fills.
  */
 const clearCode = 256;
 const endCode = 257;
@@ -10,14 +11,16 @@ const codeBitsMax = 12;
 const codeMax = (1 << codeBitsMax) - 1;
 
 /**
- * Hash table of the pairs (code, next byte) seen so far: the pair in the upper 20 bits, its code in the lower 12.
- * Shared by all calls, because `compress` is synchronous.
+ * The encoder's hash table, which maps each pair (code, next byte) seen so far to the code that stands for it. An entry
+ * has the pair in its upper 20 bits and its code in the lower 12; 0 is a free slot. It is shared by all calls, which is
+ * safe because `compress` is synchronous.
  */
 const pairs = new Uint32Array(1 << 14);
 const pairMask = pairs.length - 1;
 /** The decoder's table: each code expands to the bytes of another code (`prefixes`) plus one more byte (`suffixes`). */
 const prefixes = new Uint16Array(1 << codeBitsMax);
 const suffixes = new Uint8Array(1 << codeBitsMax);
+/** Scratch space in which the decoder expands one code. It is filled from the end, because codes expand backwards. */
 const expansion = new Uint8Array(1 << codeBitsMax);
 
 export function compress(plain: Uint8Array): Uint8Array {
@@ -47,6 +50,7 @@ export function compress(plain: Uint8Array): Uint8Array {
 		return false;
 	};
 
+	// Extend the current match for as long as the table has a code for it. Then write its code, and define a new one.
 	for (let at = 1; at < plain.length; at++) {
 		const literal = plain[at] as number;
 		const key = (code << 8) | literal;
@@ -70,7 +74,10 @@ export function compress(plain: Uint8Array): Uint8Array {
 	return output.finish();
 }
 
-/** Returns the slot of the pair, or the free slot where it belongs. At most 3,837 of 16,384 slots are in use. */
+/**
+ * Returns the slot of the pair, or the free slot where it belongs. The search always ends, because at most 3,837 of the
+ * 16,384 slots are in use.
+ */
 function findPair(key: number): number {
 	let slot = ((key >> 12) ^ key) & pairMask;
 	for (;;) {
@@ -104,6 +111,7 @@ export function decompress(compressed: Uint8Array, sizeBytesMax: number): Uint8A
 	};
 
 	for (;;) {
+		// Read the next code.
 		while (bitCount < width) {
 			const byte = compressed[at++];
 			if (byte === undefined) throw invalid("missing end code");
@@ -128,7 +136,8 @@ export function decompress(compressed: Uint8Array, sizeBytesMax: number): Uint8A
 			output[size++] = code;
 			firstByte = code;
 		} else {
-			// The code that is currently being defined expands to the previous code's bytes, followed by their first byte.
+			// Special case: the data may use the code that is currently being defined. That code expands to the previous
+			// code's bytes, followed by their first byte.
 			const isNew = code === highest && previousCode >= 0;
 			if (code > highest || (code === highest && !isNew)) throw invalid(`undefined code ${code}`);
 
@@ -148,6 +157,7 @@ export function decompress(compressed: Uint8Array, sizeBytesMax: number): Uint8A
 			size += expansion.length - end;
 		}
 
+		// Define the next code: the previous code's bytes, plus the first byte of this one.
 		if (previousCode >= 0) {
 			suffixes[highest] = firstByte;
 			prefixes[highest] = previousCode;
@@ -156,7 +166,8 @@ export function decompress(compressed: Uint8Array, sizeBytesMax: number): Uint8A
 		previousCode = code;
 		highest++;
 		if (highest >= 1 << width) {
-			// The table is full: define no more codes until the next clear.
+			// Switch to wider codes. If they are already at the maximum width, the table is full, so define no more codes
+			// until the next clear.
 			if (width === codeBitsMax) {
 				previousCode = -1;
 				highest--;
@@ -165,6 +176,7 @@ export function decompress(compressed: Uint8Array, sizeBytesMax: number): Uint8A
 	}
 }
 
+/** Packs codes of varying width into bytes, least significant bit first. */
 class BitWriter {
 	#bytes: Uint8Array;
 	#size = 0;
