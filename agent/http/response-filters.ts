@@ -24,14 +24,18 @@ export const responseFilters: ResultFilters = {
 	listedService: createFilterCompiler("catalog-service", listedServiceShape),
 };
 
+/** The fields that a binding rule can select: `value.NAME` for a single claim, and `list.NAME` for a list of claims. */
 const claimFields: Selectors = { value: { map: "string" }, list: { map: { list: "string" } } };
 
-/** Compiles the selectors of binding rules. */
+/** Compiles the selector of an ACL binding rule, which is a filter expression over the claims of a login. */
 export const selectorFilter: SelectorFilter = (selector) => {
 	const matches = compileFilter(parseFilter(selector), claimFields);
 	return ({ values, lists }) => matches({ value: values, list: lists });
 };
 
+/**
+ * Returns a function that compiles a filter expression into a test for items. `shape` presents an item as the API does.
+ */
 function createFilterCompiler<Item>(schema: SchemaName, shape: (item: Item) => Encodable) {
 	return (expression: string) => {
 		const matches = compileFilter(parseFilter(expression), schemas[schema]);

@@ -33,7 +33,7 @@ export interface AgentTokens {
 	replace(name: AgentTokenName, secret: string): Promise<void>;
 }
 
-/** For an agent without tokens: every request is anonymous. */
+/** The tokens of an agent that has none configured, so that every request is anonymous. */
 export const noAgentTokens: AgentTokens = {
 	forRequests: () => "",
 	forAgent: () => "",

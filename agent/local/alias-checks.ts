@@ -41,11 +41,14 @@ export function createAliasChecks(options: AliasCheckOptions): AliasChecks {
 		remoteWatches.delete(checkId);
 	}
 
-	/** Reports the status of an alias check that follows this node or one of its services. */
+	/**
+	 * Reports the status of an alias check that follows this node or one of its services. Does nothing for other checks.
+	 */
 	function update({ registered: { alias }, current: { checkId } }: LocalCheck): void {
 		if (alias === undefined || !isOwnNode(alias.node)) return;
 
 		const { serviceId } = alias;
+		// The empty service ID selects the node's checks, which also count for each of its services.
 		const followed = [...table.checksOf(serviceId), ...(serviceId === "" ? [] : table.checksOf(""))];
 		const { status, output } = aliasOutcome(
 			alias,
@@ -83,6 +86,7 @@ export function createAliasChecks(options: AliasCheckOptions): AliasChecks {
 
 		serviceChanged(serviceId) {
 			for (const check of [...table.aliases()]) {
+				// A change to the node's checks affects every alias.
 				if (check.registered.alias?.serviceId === serviceId || serviceId === "") update(check);
 			}
 		},

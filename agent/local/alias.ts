@@ -23,8 +23,8 @@ export interface AliasOutcome {
 }
 
 /**
- * Returns the status of an alias check, which is the worst status among the checks of the service and its node. `self`
- * is the ID of the alias check itself, which is ignored. The output texts are the same as in Consul.
+ * Returns the status of an alias check, which is the worst status among the checks of the service and its node. The
+ * alias check itself (`aliasCheckId`) is ignored. The output texts are the same as in Consul.
  */
 export function aliasOutcome(
 	target: AliasTarget,

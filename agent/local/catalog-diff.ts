@@ -1,6 +1,9 @@
 import { type CheckContent, type ServiceContent, sameContent } from "../endpoints/index.ts";
 
-/** A service with its checks, or the node's own checks. Each unit is written to the catalog as one registration. */
+/**
+ * The unit in which the agent syncs with the catalog: either a service with its checks, or the checks of the node
+ * itself. Each unit is written as one registration.
+ */
 export interface CatalogUnit {
 	readonly service?: ServiceContent;
 	readonly checks: ReadonlyMap<string, CheckContent>;
@@ -18,16 +21,17 @@ export interface UnitChanges {
 }
 
 /**
- * Compares the desired state of a unit with its state in the catalog.
+ * Compares the desired state of a unit with its actual state in the catalog, and returns the necessary writes.
  *
- * `ignoreOutput` returns true for checks whose output may be out of date for a while (`check_update_interval`).
+ * `ignoreOutput` returns true for checks whose output alone is no reason to write yet, because such updates are delayed
+ * (`check_update_interval`).
  */
 export function diffUnit(
 	wanted: CatalogUnit,
 	present: CatalogUnit,
 	ignoreOutput: (checkId: string) => boolean,
 ): UnitChanges {
-	// The catalog removes a service's checks together with the service.
+	// The catalog removes a service's checks together with the service, so they need no separate removals.
 	if (wanted.service === undefined && present.service !== undefined) {
 		return { deregisterService: true, deregisterChecks: [] };
 	}
@@ -40,14 +44,12 @@ export function diffUnit(
 		wanted.service !== undefined && (present.service === undefined || !sameService(wanted.service, present.service));
 	const deregisterChecks = [...present.checks.keys()].filter((checkId) => !wanted.checks.has(checkId));
 
+	const needsRegistration = checks.length > 0 || serviceDiffers;
+	if (!needsRegistration) return { deregisterService: false, deregisterChecks };
+
 	// Always send the service together with its checks, because the catalog rejects checks of an unknown service.
-	return checks.length > 0 || serviceDiffers
-		? {
-				register: { ...(wanted.service === undefined ? {} : { service: wanted.service }), checks },
-				deregisterService: false,
-				deregisterChecks,
-			}
-		: { deregisterService: false, deregisterChecks };
+	const register = wanted.service === undefined ? { checks } : { service: wanted.service, checks };
+	return { register, deregisterService: false, deregisterChecks };
 }
 
 /** Returns true if nothing has to be written. */
@@ -77,7 +79,7 @@ function sameService(a: ServiceContent, b: ServiceContent): boolean {
 		return a[name] === b[name] || ignoredFields.has(name) || same(a[name], b[name]);
 	};
 
-	// Either record can have optional fields that the other one lacks.
+	// Go through the fields of both records, because each can have optional fields that the other one does not.
 	return [a, b].every((each) => (Object.keys(each) as (keyof ServiceContent)[]).every(isSame));
 }
 

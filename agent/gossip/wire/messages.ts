@@ -12,7 +12,10 @@ import {
 	u32,
 } from "../../../lib/msgpack/index.ts";
 
-/** First byte of every memberlist message. */
+/**
+ * The message types of memberlist, the gossip library that Consul uses. The type is the first byte of every message.
+ * The structs below describe the msgpack body that follows it, with memberlist's field names.
+ */
 export const messageType = {
 	ping: 0,
 	indirectPing: 1,
@@ -35,16 +38,25 @@ export const messageType = {
 const source = { SourceAddr: omitEmpty(bytes), SourcePort: omitEmpty(u16), SourceNode: omitEmpty(string) };
 
 export const ping = struct({ SeqNo: u32, Node: string, ...source });
+/**
+ * Requests that the receiver ping `Target` on the sender's behalf. With `Nack`, it also reports if `Target` is silent.
+ */
 export const indirectPing = struct({ SeqNo: u32, Target: bytes, Port: u16, Node: string, Nack: bool, ...source });
 export const ack = struct({ SeqNo: u32, Payload: bytes });
 export const nack = struct({ SeqNo: u32 });
 export const streamError = struct({ Error: string });
+/** `From` suspects that `Node` has failed. `Node` refutes this by sending `alive` with a higher incarnation number. */
 export const suspect = struct({ Incarnation: u32, Node: string, From: string });
-/** The node left if `From` is the same as `Node`, otherwise it failed. */
+/** Announces that `Node` is gone. It left voluntarily if `From` is the same as `Node`, and otherwise it failed. */
 export const dead = struct({ Incarnation: u32, Node: string, From: string });
+/** Announces that `Node` is alive. `Meta` holds its tags, and `Vsn` the protocol versions that it supports. */
 export const alive = struct({ Incarnation: u32, Node: string, Addr: bytes, Port: u16, Meta: bytes, Vsn: bytes });
 /** `Buf` is a compressed message, including its type byte. `Algo` 0 is LZW, the only algorithm. */
 export const compressed = struct({ Algo: u8, Buf: bytes });
+/**
+ * Starts a full state exchange. It is followed by `Nodes` entries of `nodeState` and `UserStateLen` bytes of Serf's
+ * state.
+ */
 export const pushPullHeader = struct({ Nodes: i64, UserStateLen: i64, Join: bool });
 export const nodeState = struct({
 	Name: string,

@@ -15,15 +15,22 @@ import {
 import { messageType } from "./messages.ts";
 
 /**
- * Maximum size of a packet's decompressed content. A UDP packet cannot have been larger than this before compression.
+ * Maximum size of a packet's decompressed content. No UDP packet is larger, so a real member never compresses more than
+ * this into one packet.
  */
 const unpackedSizeBytesMax = 65_536;
-/** Maximum depth of nested wrappers: checksum, compression, compound, and one spare. */
+/**
+ * Maximum depth of nested wrappers. A real packet has up to three (checksum, compression, compound); one more is
+ * allowed.
+ */
 const nestingMax = 4;
 /** Maximum number of messages in one packet. */
 const messagesMax = 1024;
 
-/** Encodes one or more messages (with their type bytes) as a packet. */
+/**
+ * Encodes one or more messages (with their type bytes) as a UDP packet. The layers are, from the inside out: compound
+ * (for several messages), compression, checksum, encryption and label. Each layer is optional.
+ */
 export function encodePacket(
 	messages: readonly Uint8Array[],
 	framing: Framing,
@@ -58,6 +65,7 @@ export function decodePacket(packet: Uint8Array, framing: Framing): readonly Uin
 	return messages;
 }
 
+/** Decrypts a packet. If no key works and `verifyIncoming` is off, the packet is assumed to be unencrypted. */
 function decryptPacket(packet: Uint8Array, { keyring, label, verifyIncoming }: Framing): Uint8Array {
 	if (keyring === undefined) return packet;
 	const plain = decrypt(packet, keyring, additionalData(label));
@@ -66,6 +74,10 @@ function decryptPacket(packet: Uint8Array, { keyring, label, verifyIncoming }: F
 	return packet;
 }
 
+/**
+ * Recursively removes the checksum, compression and compound wrappers, and appends the inner messages to `messages`.
+ * `budget` limits the total decompressed size of the whole packet.
+ */
 function unwrap(message: Uint8Array, messages: Uint8Array[], nestingLeft: number, budget: { leftBytes: number }): void {
 	const type = message[0];
 	if (type === undefined) throw malformedGossip("empty message");

@@ -17,7 +17,11 @@ import {
 	u64,
 } from "../../../lib/msgpack/index.ts";
 
-/** First byte of every Serf message. */
+/**
+ * The message types of Serf, the layer above memberlist that adds events, queries and graceful leaves. The type is the
+ * first byte of every message. The structs below describe the msgpack bodies with Serf's field names, in which `LTime`
+ * is a Lamport time.
+ */
 export const serfType = {
 	leave: 0,
 	join: 1,
@@ -31,11 +35,14 @@ export const serfType = {
 	relay: 9,
 } as const;
 
-/** Maximum length of the lists in a message. No real member's buffers hold more, so a longer list is malformed. */
+/**
+ * Maximum length of the lists in a message. Real members never buffer this many items, so a longer list is malformed.
+ */
 const eventsMax = 16_384;
 
 export const leaveIntent = struct({ LTime: u64, Node: string, Prune: bool });
 export const joinIntent = struct({ LTime: u64, Node: string });
+/** `CC` says whether the event may be coalesced with others of the same name. */
 export const userEvent = struct({ LTime: u64, Name: string, Payload: bytes, CC: bool });
 export const query = struct({
 	LTime: u64,
@@ -53,6 +60,7 @@ export const query = struct({
 export const queryResponse = struct({ LTime: u64, ID: u32, From: string, Flags: u32, Payload: bytes });
 
 const tagMap = mapOf(string);
+/** The reply to a query about a name conflict. It describes the member that the sender knows under that name. */
 export const conflictResponse = struct({
 	Name: string,
 	Addr: bytes,
@@ -69,9 +77,12 @@ export const conflictResponse = struct({
 
 export const keyRequest = struct({ Key: bytes });
 export const keyResponse = struct({ Result: bool, Message: string, Keys: list(string, eventsMax), PrimaryKey: string });
+/** Precedes a query response that the receiver should forward to another member. */
 export const relayHeader = struct({ DestAddr: struct({ IP: bytes, Port: i64, Zone: string }), DestName: string });
 
+/** The user events that share one Lamport time. */
 const eventSlot = struct({ LTime: u64, Events: list(struct({ Name: string, Payload: bytes }), eventsMax) });
+/** Serf's state, which is sent as the user state of a memberlist push/pull. */
 export const serfPushPull = struct({
 	LTime: u64,
 	StatusLTimes: mapOf(u64),
@@ -81,6 +92,9 @@ export const serfPushPull = struct({
 	QueryLTime: u64,
 });
 
+/**
+ * A query's filters select the members that reply, by name or by tag. Each filter starts with its `filterType` byte.
+ */
 export const nodeFilter = list(string, eventsMax);
 export const tagFilter = struct({ Tag: string, Expr: string });
 export const filterType = { node: 0, tag: 1 } as const;
@@ -94,6 +108,10 @@ export const coordinatePayload = struct({
 /** First byte of an ack's payload. The rest of the payload is a coordinate. */
 export const coordinateVersion = 1;
 
+/**
+ * The bits of `Flags`. `ack` requests or marks an acknowledgement, and `noBroadcast` stops a query from being passed
+ * on.
+ */
 export const queryFlag = { ack: 1, noBroadcast: 2 } as const;
 
 export type LeaveIntent = Infer<typeof leaveIntent>;

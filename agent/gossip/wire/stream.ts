@@ -29,14 +29,24 @@ const streamSizeBytesMax = 20 * 1024 * 1024;
 /** Maximum number of nodes in one push/pull. */
 const nodesMax = 100_000;
 
+/** A member's full state, which two members exchange when one of them joins and periodically afterwards. */
 export interface PushPull {
 	readonly kind: "pushPull";
+	/** Whether the exchange is part of a join. */
 	readonly join: boolean;
 	readonly nodes: readonly NodeState[];
+	/** Serf's state, which memberlist treats as opaque bytes. */
 	readonly userState: Uint8Array;
 }
 
-/** A message on a stream. Each side sends at most one. */
+/**
+ * A message on a stream, which is a TCP connection between two members. Each side sends at most one message.
+ *
+ * - `pushPull`: the sender's full state.
+ * - `ping`, `ack`: a health probe and its reply, used when UDP gets no reply.
+ * - `user`: a message for the layer above memberlist.
+ * - `error`: the reason why the sender rejected the other side's message.
+ */
 export type StreamMessage =
 	| PushPull
 	| { readonly kind: "ping"; readonly ping: Ping }
@@ -44,7 +54,12 @@ export type StreamMessage =
 	| { readonly kind: "user"; readonly message: Uint8Array }
 	| { readonly kind: "error"; readonly text: string };
 
-/** Encodes a message for a stream. */
+/** The header of an encrypted frame consists of the type byte and a 32-bit length. */
+const frameHeaderBytes = 5;
+/** The bytes that encryption adds to a message: the version (1), the nonce (12) and the authentication tag (16). */
+const encryptionOverheadBytes = 1 + 12 + 16;
+
+/** Encodes a message for a stream, compressing and encrypting it as `framing` specifies. */
 export function encodeStream(message: StreamMessage, framing: Framing): Uint8Array {
 	const plain = encodeMessage(message);
 	const body = framing.compress ? compressMessage(plain) : plain;
@@ -78,13 +93,13 @@ function encodeMessage(message: StreamMessage): Uint8Array {
 }
 
 /**
- * Encrypts a message into a frame: the type byte (10), the length, and the encrypted message. The five header bytes and
- * the label are authenticated as additional data.
+ * Encrypts a message into a frame, which consists of the header and the encrypted message. The header and the label are
+ * authenticated as additional data.
  */
 function encryptFrame(body: Uint8Array, keyring: Keyring, { label, random }: Framing): Uint8Array {
-	const header = new Uint8Array(5);
+	const header = new Uint8Array(frameHeaderBytes);
 	header[0] = messageType.encrypt;
-	new DataView(header.buffer).setUint32(1, 1 + 12 + body.length + 16);
+	new DataView(header.buffer).setUint32(1, body.length + encryptionOverheadBytes);
 	return concat([header, encrypt(body, keyring, concat([header, additionalData(label)]), random)]);
 }
 
@@ -103,14 +118,15 @@ export class StreamReader {
 	}
 
 	/**
-	 * Adds a chunk and returns the message if it is complete. Fails like `decodePacket`; the stream must then be closed.
+	 * Adds a chunk and returns the message once it is complete. Fails with the same errors as `decodePacket`, after which
+	 * the caller must close the stream.
 	 */
 	push(chunk: Uint8Array): StreamMessage | undefined {
 		this.#append(chunk);
 		const received = this.#buffer.subarray(0, this.#size);
 		const label = labelHeader(this.#framing.label);
-		if (received.length === 0 || (received.length < label.length && received[0] === messageType.hasLabel))
-			return undefined;
+		const isLabelIncomplete = received.length < label.length && received[0] === messageType.hasLabel;
+		if (received.length === 0 || isLabelIncomplete) return undefined;
 
 		const start = skipLabel(received, this.#framing.label);
 		const first = received[start];
@@ -133,6 +149,7 @@ export class StreamReader {
 
 	#append(chunk: Uint8Array): void {
 		const newSize = this.#size + chunk.length;
+		// The extra 512 bytes leave room for the label and the frame header.
 		if (newSize > streamSizeBytesMax + 512) throw malformedGossip(`the stream exceeds ${streamSizeBytesMax} bytes`);
 
 		if (this.#size === 0) {
@@ -154,14 +171,14 @@ export class StreamReader {
 	/** Returns the frame's decrypted content, or undefined while the frame is incomplete. */
 	#decryptFrame(framed: Uint8Array): Uint8Array | undefined {
 		const { keyring, label } = this.#framing;
-		if (keyring === undefined || framed.length < 5) return undefined;
+		if (keyring === undefined || framed.length < frameHeaderBytes) return undefined;
 
 		const size = new DataView(framed.buffer, framed.byteOffset).getUint32(1);
 		if (size > streamSizeBytesMax) throw malformedGossip(`encrypted frame is too large (${size} bytes)`);
-		if (framed.length < 5 + size) return undefined;
+		if (framed.length < frameHeaderBytes + size) return undefined;
 
-		const additional = concat([framed.subarray(0, 5), additionalData(label)]);
-		const plain = decrypt(framed.subarray(5, 5 + size), keyring, additional);
+		const additional = concat([framed.subarray(0, frameHeaderBytes), additionalData(label)]);
+		const plain = decrypt(framed.subarray(frameHeaderBytes, frameHeaderBytes + size), keyring, additional);
 		if (plain === undefined) throw malformedGossip("none of our keys opens the stream");
 		return plain;
 	}
@@ -189,6 +206,7 @@ class PlainParser {
 		this.#start = start;
 	}
 
+	/** Returns the message, or undefined if it is still incomplete. `received` holds all bytes of the stream so far. */
 	parse(received: Uint8Array): StreamMessage | undefined {
 		const type = received[this.#start];
 		if (type === undefined) return undefined;

@@ -5,15 +5,16 @@ import type { Exchange } from "../wire/exchange.ts";
 import type { Versions } from "./versions.ts";
 
 /**
- * Handles a request without the cache, or returns false if node:http must handle it. Calls `destroy` if the request
- * fails without a response.
+ * Handles a request without the cache and returns true, or returns false if node:http must handle it. Calls `destroy`
+ * to close the connection if the request fails without a response.
  */
 export type Take = (request: QuickRequest, exchange: Exchange, destroy: () => void) => boolean;
 
 export interface CacheDependencies {
 	readonly take: Take;
+	/** Tracks state changes, to decide whether a response is still up to date. */
 	readonly versions: Versions;
-	/** Returns whether a client may receive a response that was produced for another request. */
+	/** Returns whether responses may currently be cached and shared between clients. */
 	readonly mayShare: () => boolean;
 	/**
 	 * Returns the function that records request durations for the request's route, or undefined if quick connections do

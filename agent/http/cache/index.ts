@@ -13,8 +13,9 @@ export interface ReadCache extends Pick<QuickDependencies, "take" | "repeat"> {
 }
 
 /**
- * Creates the cache that serves reads on quick connections. A read is served from a cached response, from a query or
- * stream shared with other clients, or through `deps.take`.
+ * Creates the cache that serves reads on quick connections (those that bypass node:http). A read is served from a
+ * cached response, or from a blocking query or event stream that it shares with other clients. All other requests go to
+ * `deps.tryHandle`.
  */
 export function createReadCache(deps: CacheDependencies): ReadCache {
 	const responses = new ResponseCache(deps);
@@ -24,6 +25,7 @@ export function createReadCache(deps: CacheDependencies): ReadCache {
 	return {
 		repeat: responses.repeat,
 		take(request, exchange, destroy) {
+			// Only the routes that quick connections serve have a duration recorder, so this also checks the route.
 			if (isQuickStream(request) && deps.findDurationRecorder(request) !== undefined) {
 				streams.add(request, exchange);
 				return true;

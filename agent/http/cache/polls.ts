@@ -11,9 +11,12 @@ import { createWatchSet, isCacheable, parseMinIndex, parseWaitMs, withWait } fro
 
 /** Up to a sixteenth of the wait time is added as random jitter, as in all blocking queries. */
 const jitterDivisor = 16;
-/** A shared query waits for as long as is allowed, because `SharedPolls` tracks each client's deadline itself. */
+/**
+ * The wait time of a shared query, which the server caps at its maximum. It can be this long because `SharedPolls`
+ * tracks each client's deadline itself.
+ */
 const longestWait = "24h";
-/** A wait time that expires immediately. */
+/** A wait time that expires immediately. Zero cannot be used, because it selects the default wait time. */
 const shortestWait = "1ns";
 /** Number of responses to send before yielding to the event loop. Each takes about 10 µs. */
 const responsesPerTurn = 256;
@@ -21,18 +24,24 @@ const responsesPerTurn = 256;
 interface PollResponse {
 	readonly head: string;
 	readonly body: EncodedBody | undefined;
-	/** The response reflects at least this many changes (see `Versions.changesNow`). */
+	/**
+	 * The store's change count (`Versions.changeCount`) when the data was read. The response includes at least that many
+	 * changes.
+	 */
 	readonly changes: number;
 }
 
-/** Called with undefined if the query failed. */
+/** Receives the response to a query, or undefined if the query failed. */
 type OnResponse = (response: PollResponse | undefined) => void;
 
-/** A blocking query that runs on behalf of a client, but keeps running if that client disconnects. */
+/**
+ * A blocking query that is detached from the connection of the client that started it. It keeps running if that client
+ * disconnects, and passes its response to a callback instead of writing it to a socket.
+ */
 class DetachedQuery extends ParsedExchange {
 	readonly remoteAddress: string;
 	readonly remotePort: number;
-	readonly notes: WatchSet | undefined;
+	readonly watchSet: WatchSet | undefined;
 	readonly #changesBefore: number;
 	#onResponse: OnResponse | undefined;
 
@@ -40,7 +49,7 @@ class DetachedQuery extends ParsedExchange {
 		super(request);
 		this.remoteAddress = client.remoteAddress;
 		this.remotePort = client.remotePort;
-		this.notes = createWatchSet(request);
+		this.watchSet = createWatchSet(request);
 		this.#changesBefore = changesBefore;
 		this.#onResponse = onResponse;
 	}
@@ -49,10 +58,11 @@ class DetachedQuery extends ParsedExchange {
 		this.end({
 			head: formatHead(status, headers),
 			body: body && { ...body, sent: { head: "", end: "", bytes: undefined } },
-			changes: this.notes?.changes ?? this.#changesBefore,
+			changes: this.watchSet?.changes ?? this.#changesBefore,
 		});
 	}
 
+	/** Passes the response to the callback, unless the query has already ended or been cancelled. */
 	end(response: PollResponse | undefined): void {
 		const onResponse = this.#onResponse;
 		this.#onResponse = undefined;
@@ -62,29 +72,33 @@ class DetachedQuery extends ParsedExchange {
 	cancel(): void {
 		if (this.#onResponse === undefined) return;
 		this.#onResponse = undefined;
-		this.gone();
+		this.markGone();
 	}
 }
 
-/** A group of clients that are waiting on the same request. */
+/** One shared blocking query, and the clients that are waiting for its response. */
 interface Poll {
 	readonly name: string;
-	/** The result of `Versions.rulesNow` when the query started. */
+	/** The epoch (`Versions.currentEpoch`) in which the query started. */
 	readonly rules: number;
 	readonly startMs: number;
 	readonly members: Set<Member>;
 	readonly query: DetachedQuery;
 }
 
-/** One client's blocking query. */
+/** A client that is waiting for the response to a shared query. */
 class Member implements Waiting {
 	readonly poll: Poll;
 	readonly request: QuickRequest;
 	readonly exchange: QuickExchange;
-	/** The number of changes that the client may have seen before it sent the request. Its response must reflect them. */
+	/**
+	 * The store's change count when the request arrived. The client may already have seen these changes, so its response
+	 * must include them.
+	 */
 	readonly changes: number;
 	/** When the wait ends, not counting the jitter. */
 	readonly endMs: number;
+	/** Called when the client's wait time has expired. */
 	readonly onDue: () => void;
 	timer: Timer | undefined;
 
@@ -105,9 +119,10 @@ class Member implements Waiting {
 export class SharedPolls {
 	readonly #deps: CacheDependencies;
 	readonly #deadlines: Deadlines;
-	/** The raw requests for which a client is waiting alone. */
+	/** The raw text of each request for which a first client is already waiting alone. */
 	readonly #waitingAlone = new Set<string>();
 	readonly #polls = new Map<string, Poll>();
+	/** The responses that are waiting to be written. An undefined response means that the query failed. */
 	#due: { readonly exchange: QuickExchange; readonly response: PollResponse | undefined }[] = [];
 
 	constructor(deps: CacheDependencies) {
@@ -116,8 +131,9 @@ export class SharedPolls {
 	}
 
 	/**
-	 * Adds a blocking query to a shared poll, which responds later. Returns false if the request is not blocking or has
-	 * to wait alone.
+	 * Adds a client to the shared query for its request, and returns true; the response is sent later. Returns false if
+	 * the caller must handle the request itself, because it is not blocking, is the first of its kind or cannot be
+	 * shared.
 	 */
 	join(request: QuickRequest, exchange: QuickExchange): boolean {
 		const { rawRequest } = exchange;
@@ -128,6 +144,7 @@ export class SharedPolls {
 		const record = findDurationRecorder(request);
 		if (record === undefined) return false;
 
+		// The first client with this request waits alone. Remember it, so that later clients start a shared query.
 		if (!this.#waitingAlone.has(rawRequest)) {
 			this.#waitingAlone.add(rawRequest);
 			exchange.onEnd = () => this.#waitingAlone.delete(rawRequest);
@@ -142,6 +159,7 @@ export class SharedPolls {
 
 		const changes = versions.changesNow();
 		const poll = this.#findOrStartPoll(request, exchange);
+		// When the wait time expires, a separate query that returns immediately provides the client's response.
 		const member = new Member({ poll, request, exchange, changes, endMs: startMs + waitMs }, (due) => {
 			this.#remove(due);
 			this.#queryAlone(due);
@@ -155,7 +173,8 @@ export class SharedPolls {
 	#findOrStartPoll(request: QuickRequest, exchange: QuickExchange): Poll {
 		const { versions, clock } = this.#deps;
 		const rules = versions.rulesNow();
-		// The address and headers are part of the key, because the agent uses them to list the programs that are waiting.
+		// Only clients with the same address and headers share a query. The agent identifies the programs that depend on it
+		// by these two, and it sees only the request that started the query.
 		const name = `${exchange.remoteAddress}\n${rules}\n${request.url}\n${request.head.lines}`;
 		const existing = this.#polls.get(name);
 		if (existing !== undefined) return existing;
@@ -171,22 +190,27 @@ export class SharedPolls {
 		return poll;
 	}
 
-	/** Starts a query with a different wait time. `onResponse` is never called before this returns. */
+	/**
+	 * Runs the `original` request as a detached query with the given wait time. `onResponse` is never called
+	 * synchronously.
+	 */
 	#startQuery(original: QuickRequest, client: QuickExchange, wait: string, onResponse: OnResponse): DetachedQuery {
 		const { versions, take } = this.#deps;
-		// `dispatch` records the duration of this client's request.
+		// `dispatch` records the duration of the detached query, so the client's request must not be recorded a second
+		// time.
 		client.onEnd = undefined;
 
 		const request = { ...original, search: withWait(original.search, wait) };
 		const query = new DetachedQuery(request, client, versions.changesNow(), onResponse);
 		const isTaken = take(request, query, () => query.end(undefined));
-		assert(isTaken, "`join` must only be called for quick routes");
+		assert(isTaken, "`tryJoin` must only be called for quick routes");
 		return query;
 	}
 
 	/**
-	 * Sends the response to the poll's clients. Those that may have seen a newer state, or that can wait longer than the
-	 * query did, get a query of their own instead.
+	 * Sends the response to the poll's clients. A client gets a separate query instead if the response could be wrong for
+	 * it: because the client may already have seen a newer state, because the epoch has changed, or because the shared
+	 * query merely timed out and the client may have wait time left.
 	 */
 	#respondToAll(poll: Poll, response: PollResponse | undefined): void {
 		const { versions, clock, waits } = this.#deps;
@@ -209,6 +233,7 @@ export class SharedPolls {
 		exchange.onGone(() => query.cancel());
 	}
 
+	/** Removes a client from its poll, and cancels the shared query if that was the last client. */
 	#remove(member: Member): void {
 		const { poll, timer } = member;
 		timer?.cancel();
@@ -219,11 +244,13 @@ export class SharedPolls {
 		poll.query.cancel();
 	}
 
+	/** Queues a response for writing, and schedules the write if the queue was empty. */
 	#deliver(exchange: QuickExchange, response: PollResponse | undefined): void {
 		this.#due.push({ exchange, response });
 		if (this.#due.length === 1) this.#deps.clock.after(0, this.#write);
 	}
 
+	/** Writes one batch of responses, and leaves the rest for the next turn of the event loop. */
 	readonly #write = (): void => {
 		const batch = this.#due.slice(0, responsesPerTurn);
 		this.#due = this.#due.slice(responsesPerTurn);

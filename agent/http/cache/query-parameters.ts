@@ -4,8 +4,8 @@ import type { ReadLimits } from "../handler/route.ts";
 import type { QuickRequest } from "../quick/quick-request.ts";
 
 /**
- * Matches queries whose response depends only on the state. With any other parameter, it may also depend on time, other
- * servers or earlier requests.
+ * Matches query strings that contain only parameters for which the response depends on nothing but the state. With any
+ * other parameter, it may also depend on time, other servers or earlier requests.
  */
 const cacheableQuery =
 	/^(?:(?:raw|recurse|keys|separator|passing|tag|node-meta|filter|pretty|stale|index|wait)(?:=[^&]*)?(?:&|$))*$/;
@@ -15,16 +15,20 @@ export function isCacheable(search: string): boolean {
 	return cacheableQuery.test(search);
 }
 
-/** Returns a set that collects what a read's response depends on, or undefined if the response cannot be cached. */
+/**
+ * Returns an empty set in which a read records the parts of the state that its response depends on. Returns undefined
+ * if the response cannot be cached.
+ */
 export function createWatchSet({ search }: QuickRequest): WatchSet | undefined {
 	if (!isCacheable(search)) return undefined;
 	const notes = new WatchSet();
-	// Access control may evaluate the filter against entries that are not in the response.
+	// With a filter, the response can depend on entries that it does not contain, because access control may evaluate the
+	// filter against them. Setting this flag makes every state change invalidate the response.
 	notes.hasSharedIndex = search.includes("filter");
 	return notes;
 }
 
-/** Returns the index that a blocking query waits to exceed, or 0 for other queries. */
+/** Returns the value of `?index`, which a blocking query waits to exceed, or 0 if the query is not blocking. */
 export function parseMinIndex(search: string): number {
 	if (!search.includes("index")) return 0;
 	const text = findParameter(search, "index") ?? "";
@@ -38,7 +42,10 @@ export function parseWaitMs(
 ): number | undefined {
 	const text = findParameter(search, "wait") ?? "";
 	const waitMs = text === "" ? 0 : tryParseDurationMs(text);
-	return waitMs === undefined ? undefined : Math.min(waitMs <= 0 ? limits.waitDefaultMs : waitMs, limits.waitMaxMs);
+	if (waitMs === undefined) return undefined;
+
+	const requestedMs = waitMs <= 0 ? limits.waitDefaultMs : waitMs;
+	return Math.min(requestedMs, limits.waitMaxMs);
 }
 
 /**
@@ -50,8 +57,8 @@ export function withWait(search: string, wait: string): string {
 }
 
 /**
- * Returns the first value of a parameter. No decoding is needed, because quick connections do not accept escapes in
- * names, `index` or `wait`.
+ * Returns the first value of a parameter without decoding it. That is safe because quick connections never handle a
+ * request that has percent escapes in a parameter name or in the value of `index` or `wait`.
  */
 function findParameter(search: string, name: string): string | undefined {
 	for (const pair of search.split("&")) {

@@ -3,11 +3,15 @@ import { fnv1aHash } from "./versions.ts";
 /** Number of hash buckets; must be a power of 2. */
 const bucketCount = 4_096;
 /**
- * Number of hashes per bucket. With only one, two URLs that are requested alternately would keep evicting each other.
+ * Number of hashes per bucket. With only one, two URLs in the same bucket that are requested alternately would keep
+ * evicting each other.
  */
 const bucketSize = 4;
 
-/** Remembers the hashes of about 16,000 URLs. */
+/**
+ * Remembers which URLs were requested recently, so that the cache can skip those that are requested only once. It
+ * stores the hashes of about 16,000 URLs in a table of fixed size.
+ */
 export class RecentUrls {
 	readonly #hashes = new Int32Array(bucketCount * bucketSize);
 
@@ -18,6 +22,7 @@ export class RecentUrls {
 		const first = ((hash ^ (hash >>> 16)) & (bucketCount - 1)) * bucketSize;
 		for (let at = first; at < first + bucketSize; at++) if (hashes[at] === hash) return true;
 
+		// Insert the hash at the front of its bucket, which pushes out the oldest one.
 		for (let at = first + bucketSize - 1; at > first; at--) hashes[at] = hashes[at - 1] as number;
 		hashes[first] = hash;
 		return false;

@@ -12,13 +12,18 @@ const responsesMax = 10_000;
 const bytesMax = 32 * 1024 * 1024;
 /** The approximate size of a cache entry apart from its request and body, that is, its headers and objects. */
 const overheadBytes = 1024;
-/** Responses that have not been used for this long are evicted, so that an idle agent does not hold memory for them. */
+/**
+ * Interval between sweeps. Each sweep evicts the responses that were not used since the previous one, so that an idle
+ * agent does not hold memory for them.
+ */
 const unusedMs = 10_000;
 
 interface CachedResponse {
+	/** The versions of the state that the response was built from. */
 	readonly stamp: Stamp;
 	readonly head: string;
 	readonly body: EncodedBody | undefined;
+	/** Records a request's duration in the metrics of the route. */
 	readonly record: (elapsedMs: number) => void;
 	/** Whether it has been sent since the last sweep for unused responses. */
 	isUsed: boolean;
@@ -55,24 +60,27 @@ export class ResponseCache {
 	/** Arranges for the response to this request to be cached once it is ready, if it is cacheable. */
 	watch(request: QuickRequest, exchange: QuickExchange): void {
 		const { rawRequest } = exchange;
-		// Blocking queries must wait, even if the response would be the same.
-		if (rawRequest === undefined || parseMinIndex(request.search) > 0 || !this.#recentUrls.add(request.url)) return;
+		// A blocking query is never cached, because its client expects to wait for a change instead of getting a replay.
+		if (rawRequest === undefined || parseMinIndex(request.search) > 0) return;
+		const wasRequestedBefore = this.#recentUrls.add(request.url);
+		if (!wasRequestedBefore) return;
 
 		const { mayShare, versions, findDurationRecorder, clock } = this.#deps;
 		if (!mayShare()) return;
-		const notes = createWatchSet(request);
+		const watchSet = createWatchSet(request);
 		const record = findDurationRecorder(request);
-		if (notes === undefined || record === undefined) return;
+		if (watchSet === undefined || record === undefined) return;
 
 		const rulesBefore = versions.rulesNow();
 		exchange.pendingCacheEntry = {
-			notes,
+			watchSet,
 			store: (head, body) => {
-				const stamp = versions.createStamp(notes, rulesBefore);
+				const stamp = versions.createStamp(watchSet, rulesBefore);
 				if (stamp === undefined) return;
 
 				const sent = { head: "", end: "", bytes: undefined };
-				// The body counts twice, because a second copy is stored joined with its head.
+				// The body counts twice, because a frequently sent response also keeps a copy of its head and body in one
+				// buffer.
 				const sizeBytes = overheadBytes + rawRequest.length + 2 * (body?.byteLength ?? 0);
 				this.#cached.set(rawRequest, { stamp, head, body: body && { sent, ...body }, record, isUsed: true }, sizeBytes);
 				this.#timer ??= clock.after(unusedMs, this.#evictUnused);

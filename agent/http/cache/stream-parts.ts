@@ -1,22 +1,31 @@
 import { endsEvent, isErrorEvent, parseEventId } from "../wire/event-frames.ts";
 
-/** An event of a stream, or a piece of a long event. */
+/** The unit in which a shared event stream is written to its clients: one event, or a section of a long event. */
 export interface StreamPart {
-	/** The head of the response. Only set in the first part, which contains no event. */
+	/**
+	 * The HTTP status line and headers. Set only in the first part, which carries the stream's `retry` line instead of an
+	 * event.
+	 */
 	readonly head: string | undefined;
+	/** The data, already encoded as an HTTP chunk. */
 	readonly chunk: Buffer;
+	/** The ID of the event, if it has one. */
 	readonly id: string | undefined;
+	/** Whether this is the last part of its event. */
 	readonly endsEvent: boolean;
-	/** Whether the stream has failed. It ends afterwards, so it must not be shared with other clients. */
+	/** Whether this is an error event. The stream ends after it, so no other client may join. */
 	readonly isError: boolean;
 }
 
-/** A longer event is split at a piece boundary, so that only the part that clients will read next is copied. */
+/**
+ * An event that exceeds this size is split into several parts, at the end of a piece. Building a part copies its data,
+ * so this limits the copy to what the clients will read next.
+ */
 const partBytesTarget = 64 * 1024;
 
 /**
- * Groups the pieces of an event stream into parts. No part contains more than one event. The first part carries the
- * `head` of the response.
+ * Groups the pieces (strings and buffers) that an event stream yields into parts. No part contains more than one event.
+ * The first part carries the `head` of the response.
  */
 export async function* toStreamParts(
 	head: string,

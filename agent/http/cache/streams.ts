@@ -9,16 +9,22 @@ import { encodeChunk, type StreamPart, toStreamParts } from "./stream-parts.ts";
 
 /** Number of bytes to write before yielding to the event loop. */
 const bytesPerTurn = 1024 * 1024;
-/** The fixed cost of a write: its system call takes as long as copying this many bytes. */
+/**
+ * Each write counts for this many additional bytes, because its system call takes as long as copying that much data.
+ */
 const bytesPerWrite = 4 * 1024;
 
 interface SourceListener {
+	/** Called for each part. The stream then pauses until its `resume` method is called. */
 	part(part: StreamPart, isShareable: boolean): void;
 	/** Called when the stream is over. `finish` ends the response to one client. */
 	end(finish: (member: Member) => void): void;
 }
 
-/** A stream request that runs on behalf of a client, but keeps running if that client disconnects. */
+/**
+ * A stream request that is detached from the connection of the client that started it. It keeps running if that client
+ * disconnects, and passes its events to a listener instead of writing them to a socket.
+ */
 class Source extends ParsedExchange {
 	readonly remoteAddress: string;
 	readonly remotePort: number;
@@ -39,7 +45,7 @@ class Source extends ParsedExchange {
 		this.#isShareable = false;
 	}
 
-	/** Called if the stream request is rejected. */
+	/** Called instead of `stream` if the request is rejected, with the error response. */
 	answer(status: number, headers: readonly string[], body: EncodedBody | undefined): void {
 		const head = formatHead(status, headers);
 		this.#end((member) => rejectStream(member, head, body));
@@ -65,14 +71,16 @@ class Source extends ParsedExchange {
 		this.#onResume?.();
 	}
 
+	/** Ends the stream by closing the connections of all its clients. */
 	fail(): void {
 		this.#end(({ connection }) => connection.destroy());
 	}
 
+	/** Stops the stream because it has no clients left. */
 	cancel(): void {
 		if (this.#listener === undefined) return;
 		this.#listener = undefined;
-		this.gone();
+		this.markGone();
 		this.resume();
 	}
 
@@ -89,9 +97,9 @@ interface Feed {
 	/** Identifies the request. It is the same for all clients that may share a feed. */
 	readonly name: string;
 	readonly members: Set<Member>;
-	/** The result of `Versions.rulesNow` before the next event is produced. */
+	/** The epoch (`Versions.currentEpoch`) just before the next event is produced. */
 	rules: number;
-	/** The value of `rules` for the last event that had an ID. */
+	/** The epoch in which the last event with an ID was produced. */
 	rulesAtLastId: number;
 	/** The feed's key in `SharedStreams.#joinable`, while it is listed there. */
 	position: string | undefined;
@@ -99,30 +107,38 @@ interface Feed {
 	isPaused: boolean;
 }
 
-/** One client's stream. */
+/** A client that receives an event stream. */
 interface Member {
 	readonly request: QuickRequest;
-	/** The header lines without `Last-Event-ID`. */
+	/** The request's header lines, without `Last-Event-ID`. */
 	readonly lines: string;
 	readonly connection: QuickConnection;
 	/** Undefined while the client is too slow to keep up with the others. */
 	feed: Feed | undefined;
+	/** The ID of the last event that the client has received, which is the index of its state. */
 	lastId: string;
+	/** Whether the status line and headers have been sent to the client. */
 	hasHead: boolean;
 	/** Whether the client has received only the beginning of an event. */
 	isInEvent: boolean;
 }
 
 /**
- * Serves the event streams of quick connections. Each client starts with its own feed, which checks its permissions and
- * produces its first event. Clients with the same request that have reached the same index then share one feed, so that
- * a change costs one read even for thousands of them.
+ * Serves the event streams (`?stream`) of quick connections. A feed is one running stream request together with the
+ * clients that receive its events.
+ *
+ * Each client starts with a separate feed, which checks its permissions and produces its first event. Clients with the
+ * same request that have reached the same index are then merged into one feed, so that a change costs one read even for
+ * thousands of them.
  */
 export class SharedStreams {
 	readonly #deps: CacheDependencies;
-	/** The feeds that are between two events, which other clients can join. */
+	/** The feeds that other clients can join because they are between two events, keyed by epoch, index and request. */
 	readonly #joinable = new Map<string, Feed>();
-	/** The parts that are being written. Each step writes to one client and yields the number of bytes. */
+	/**
+	 * The deliveries in progress. A delivery writes one part to all clients of a feed; each of its steps writes to one
+	 * client and yields the number of bytes.
+	 */
 	readonly #deliveries = new Set<Iterator<number, void>>();
 
 	constructor(deps: CacheDependencies) {
@@ -150,6 +166,7 @@ export class SharedStreams {
 		this.#open(member, request);
 	}
 
+	/** Starts a new feed whose only client is `subscriber`. */
 	#open(member: Member, request: QuickRequest): void {
 		const { versions, take } = this.#deps;
 		const { connection } = member;
@@ -161,7 +178,8 @@ export class SharedStreams {
 		});
 		const feed: Feed = {
 			source,
-			// The address and headers are part of the key, because the agent uses them to list the programs that are waiting.
+			// Only clients with the same address and headers share a feed. The agent identifies the programs that depend on
+			// it by these two, and it sees only the request that started the feed.
 			name: `${connection.remoteAddress}\n${request.url}\n${member.lines}`,
 			members: new Set([member]),
 			rules,
@@ -174,17 +192,20 @@ export class SharedStreams {
 		if (!take(request, source, () => source.fail())) source.fail();
 	}
 
+	/** Queues a delivery. No client may join the feed in the meantime, because it could miss a part of the event. */
 	#schedule(feed: Feed, delivery: Iterator<number, void>): void {
 		this.#makeUnjoinable(feed);
 		this.#deliveries.add(delivery);
 		if (this.#deliveries.size === 1) setImmediate(this.#write);
 	}
 
+	/** Called when a client has read everything that was sent to it. A client that was detached gets a new feed. */
 	#onDrain(member: Member): void {
 		if (member.feed === undefined) this.#open(member, buildResumeRequest(member));
 		else if (member.feed.isPaused) this.#requestNextPart(member.feed);
 	}
 
+	/** Runs the queued deliveries until `bytesPerTurn` is used up, and continues in the next turn of the event loop. */
 	readonly #write = (): void => {
 		let bytes = 0;
 		for (const delivery of this.#deliveries) {
@@ -201,6 +222,7 @@ export class SharedStreams {
 		}
 	};
 
+	// Writes a part to each client of the feed. Then merges the feed into another if possible, or requests the next part.
 	*#deliver(feed: Feed, part: StreamPart, isShareable: boolean): Iterator<number, void> {
 		for (const member of feed.members) {
 			this.#send(member, part);
@@ -209,8 +231,11 @@ export class SharedStreams {
 
 		const [first] = feed.members;
 		if (first === undefined) return;
-		// Skip the first part, which does not show whether the client has the current state.
-		if (isShareable && part.endsEvent && part.head === undefined) {
+
+		// Feeds can be merged only between two events. The part with the head does not count, because at that point the
+		// client may still be missing the current state.
+		const isBetweenEvents = part.endsEvent && part.head === undefined;
+		if (isShareable && isBetweenEvents) {
 			if (part.id !== undefined) feed.rulesAtLastId = feed.rules;
 			feed.rules = this.#deps.versions.rulesNow();
 			if (this.#mergeIntoOtherFeed(feed, first.lastId)) return;
@@ -222,12 +247,13 @@ export class SharedStreams {
 	#send(member: Member, { head, chunk, id, endsEvent }: StreamPart): void {
 		const { connection } = member;
 		if (head !== undefined) {
+			// A client that resumes on a new feed has already received the head.
 			if (member.hasHead) return;
 			member.hasHead = true;
 			connection.beginStream(head, () => this.#onDrain(member));
 		} else if (connection.needsDrain && !member.isInEvent) {
-			// Detach the slow client, so that it delays no other client and no data piles up. It gets its own feed once it
-			// has read everything.
+			// Detach the slow client, so that it delays no other client and no data piles up. It gets a new feed once it has
+			// read everything.
 			this.#remove(member);
 			return;
 		}
@@ -238,11 +264,12 @@ export class SharedStreams {
 	}
 
 	/**
-	 * Moves the clients to another feed with the same request and index. If there is none, makes this feed joinable and
-	 * returns false.
+	 * Moves the clients to another feed with the same request and index, and returns true. If no such feed exists, offers
+	 * this feed for others to join and returns false.
 	 */
 	#mergeIntoOtherFeed(feed: Feed, id: string): boolean {
-		// After a change of permissions, the same index can correspond to a different response.
+		// If the epoch has changed since the last event, permissions may have changed too. Clients at the same index could
+		// then hold different data, so they must not be merged.
 		if (feed.rulesAtLastId !== feed.rules || !this.#deps.mayShare()) return false;
 
 		const position = `${feed.rules}\n${id}\n${feed.name}`;
@@ -263,6 +290,7 @@ export class SharedStreams {
 		return true;
 	}
 
+	/** Lets the feed produce its next part if at least one client is ready for more data, and pauses it otherwise. */
 	#requestNextPart(feed: Feed): void {
 		feed.isPaused = true;
 		for (const { connection } of feed.members) {
@@ -278,6 +306,7 @@ export class SharedStreams {
 		feed.position = undefined;
 	}
 
+	/** Removes a client from its feed, and cancels the feed's stream if that was the last client. */
 	#remove(member: Member): void {
 		const { feed } = member;
 		if (feed === undefined) return;
@@ -290,13 +319,17 @@ export class SharedStreams {
 	}
 }
 
-/** Returns the request for the events that the client does not have yet. */
+/**
+ * Returns the client's request with an updated `Last-Event-ID`, so that a new stream resumes after the last event that
+ * the client received.
+ */
 function buildResumeRequest({ request, lines, lastId }: Member): QuickRequest {
 	const head = parseHead(lastId === "" ? lines : `${lines}\r\nLast-Event-ID: ${lastId}`);
 	assert(head !== undefined, "an event ID must be a valid header value");
 	return { ...request, head };
 }
 
+/** Returns a delivery that ends the response to each client of the feed. */
 function* finishAll({ members }: Feed, finish: (member: Member) => void): Iterator<number, void> {
 	for (const member of members) {
 		finish(member);

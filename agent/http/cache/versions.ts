@@ -1,26 +1,31 @@
 import type { ChangeListener, WatchSet } from "../../endpoints/index.ts";
 import type { CacheOptions } from "../handler/options.ts";
 
-/** The position of the counter for all state changes. The topic counters follow it. */
+/** The array position of the counter that counts all state changes. The counters for topics follow it. */
 const allChangesPosition = 0;
-/** Several topics can share a counter, which only causes extra cache misses. */
+/** Number of counters for topics. Topics are hashed onto them, and a collision only causes extra cache misses. */
 const topicCount = 16_384;
 
-/** The versions that a response depends on. */
+/**
+ * Records the epoch and the counter values that a response was built from, so that the cache can tell when it is stale.
+ */
 export interface Stamp {
 	readonly rules: number;
-	/** A flat list of pairs: a counter's position, then its value. */
+	/** The counters that the response depends on, as a flat list: `[position, value, position, value, ...]`. */
 	readonly topics: readonly number[];
 }
 
 /**
- * Counts state changes by topic. The store reports each change before any client can see it, so a cached response is up
- * to date as long as the counters that it depends on are unchanged.
+ * Decides whether a cached response is still up to date. It counts state changes by topic, such as `key:a` or
+ * `service:web`. The store reports each change before any client can see it, so a response is up to date as long as the
+ * counters of its topics are unchanged.
+ *
+ * Some changes affect every response: those to permissions, the leader or the agent's settings. Each of them starts a
+ * new epoch, which invalidates all responses from earlier epochs.
  */
 export class Versions {
 	readonly #store: CacheOptions["store"];
 	readonly #counters = new Int32Array(1 + topicCount);
-	/** Counts changes that affect every response: to permissions, the leader, or the agent's own settings. */
 	#rules = 0;
 	#isListening = false;
 
@@ -31,7 +36,8 @@ export class Versions {
 	readonly changed: ChangeListener = (kind, name) => {
 		this.#increment(allChangesPosition);
 		this.#increment(counterPosition(`${kind}:${name}`));
-		if (kind === "all" || (kind === "table" && name.startsWith("acl"))) this.rulesChanged();
+		const affectsEveryResponse = kind === "all" || (kind === "table" && name.startsWith("acl"));
+		if (affectsEveryResponse) this.rulesChanged();
 	};
 
 	/** Invalidates all cached responses. */
@@ -45,8 +51,8 @@ export class Versions {
 	}
 
 	/**
-	 * Returns the version of the rules. Counting only starts with the first call, because it makes each write a little
-	 * slower.
+	 * Returns the current epoch. The first call also subscribes to the store's changes. This does not happen earlier,
+	 * because the subscription makes each write a little slower.
 	 */
 	rulesNow(): number {
 		if (!this.#isListening) this.#store.listen(this.changed);
@@ -55,11 +61,13 @@ export class Versions {
 	}
 
 	/**
-	 * Returns the versions that a response depends on, or undefined if something has changed since it was read.
-	 * `rulesBefore` is the result of `rulesNow` at the start of the request.
+	 * Returns the stamp for a response, or undefined if the response is already stale. `watchSet` holds the topics that
+	 * it was read from, and `epochBefore` is the epoch at the start of the request.
 	 */
 	createStamp(notes: WatchSet, rulesBefore: number): Stamp | undefined {
 		if (!notes.isCurrent || rulesBefore !== this.#rules) return undefined;
+		// A shared index, such as that of a whole table, can advance without a change to these topics, so the response then
+		// depends on all changes.
 		const positions = notes.hasSharedIndex ? [allChangesPosition] : notes.topics.map(counterPosition);
 		return { rules: rulesBefore, topics: positions.flatMap((at) => [at, this.#counters[at] as number]) };
 	}

@@ -6,12 +6,17 @@ import type { Selectors, SelectorType } from "../../structs/index.ts";
 import type { Expression, Match } from "./syntax.ts";
 import { FilterWork } from "./work.ts";
 
-/** Tests a record. Fails with `FILTER_INVALID` if that takes too long, and must not be used afterwards. */
+/**
+ * Tests whether a record passes a filter. Fails with `FILTER_INVALID` if the test takes too long, after which the
+ * predicate must not be used again.
+ */
 export type Predicate = (value: Encodable) => boolean;
 
 /** The limits that all parts of an expression share. */
 interface Limits {
+	/** Limits the cost of compiling regular expressions. */
 	readonly budget: Re2Budget;
+	/** Limits the time for testing one record. */
 	readonly work: FilterWork;
 }
 
@@ -46,7 +51,7 @@ function compile(expression: Expression, fields: Selectors, limits: Limits): Pre
 	}
 }
 
-/** The cost of looking up a field, in the units of `FilterWork`. */
+/** The cost of looking up a field, in the unit that `FilterWork` counts (comparisons). */
 const lookupWork = 16;
 
 /** The fixed cost of starting a regular expression match. */
@@ -60,9 +65,11 @@ interface Selection {
 }
 
 /**
- * Returns a test that follows the selector from position `at`. A list passes if any of its elements does, even for
- * `!=`. A missing map key counts as empty and as different from every value, and matches every regular expression (as
- * observed in Consul).
+ * Returns a test that walks a value along the selector, starting at its part with index `at`, and tests the field at
+ * the end.
+ *
+ * A list passes if any of its elements does, even for `!=`. A missing map key counts as empty and as different from
+ * every value, and it passes both `matches` and `not matches` (as observed in Consul).
  */
 function followSelector(type: SelectorType, at: number, selection: Selection): FieldTest {
 	const { match, test, work } = selection;
@@ -89,10 +96,11 @@ function followSelector(type: SelectorType, at: number, selection: Selection): F
 	}
 
 	const passes = followSelector(type.map, at + 1, selection);
-	const whenAbsent = match.operator === "matches" || (match.operator === "empty") !== match.negated;
+	const isEmptyTest = match.operator === "empty";
+	const passesIfAbsent = match.operator === "matches" || isEmptyTest !== match.negated;
 	return (value) => {
 		work.spend(lookupWork);
-		return value instanceof Map && value.has(name) ? passes(value.get(name)) : whenAbsent;
+		return value instanceof Map && value.has(name) ? passes(value.get(name)) : passesIfAbsent;
 	};
 }
 
@@ -182,10 +190,12 @@ function compileRegex(pattern: string, budget: Re2Budget): RE2JS {
 	}
 }
 
+/** Returns the type of the field that a selector refers to, or undefined if there is no such field. */
 function typeAt(type: SelectorType, selector: readonly string[], at = 0): SelectorType | undefined {
 	const name = selector[at];
 	if (name === undefined) return type;
 	if (typeof type !== "object") return undefined;
+	// A list uses up no part of the selector, because the next part refers to a field of its elements.
 	if ("list" in type) return type.list === "string" ? undefined : typeAt(type.list, selector, at);
 
 	if ("map" in type) return typeAt(type.map, selector, at + 1);
@@ -200,15 +210,18 @@ function fieldText(field: Encodable | undefined): string {
 }
 
 /**
- * Parses an integer like Go, which accepts several bases. Returns undefined for invalid input and for numbers that need
- * more than 64 bits. Returns NaN, which equals no field, for those that a `number` cannot represent exactly.
+ * Parses an integer like Go, which also accepts hexadecimal, binary and octal. Returns undefined for invalid input and
+ * for numbers that need more than 64 bits. For an integer that a `number` cannot represent exactly, returns NaN, so
+ * that it equals no field.
  */
 function parseInteger(text: string): number | undefined {
+	// Fast path for short decimal numbers.
 	if (/^[1-9]\d{0,14}$/.test(text)) return Number(text);
 
 	const [, sign = "", digits = ""] = /^([+-]?)(0[xX][0-9a-fA-F]+|0[bB][01]+|0[oO]?[0-7]+|0|[1-9]\d*)$/.exec(text) ?? [];
 	if (digits === "") return undefined;
 
+	// Go writes octal as `017` or `0o17`, but `BigInt` needs the second form.
 	const value = BigInt(digits.replace(/^0[oO]?(?=[0-7])/, "0o"));
 	const signed = sign === "-" ? -value : value;
 	if (BigInt.asIntN(64, signed) !== signed) return undefined;

@@ -7,6 +7,7 @@ export type Expression =
 	| { readonly kind: "not"; readonly operand: Expression }
 	| Match;
 
+/** One comparison, such as `Service.Port == 80`. */
 export interface Match {
 	readonly kind: "match";
 	readonly operator: MatchOperator;
@@ -17,6 +18,14 @@ export interface Match {
 	readonly value?: string;
 }
 
+/**
+ * The operators, each of which can be negated:
+ *
+ * - `equal`: `SELECTOR == VALUE`
+ * - `in`: `VALUE in SELECTOR`, or `SELECTOR contains VALUE`
+ * - `empty`: `SELECTOR is empty`
+ * - `matches`: `SELECTOR matches REGEX`
+ */
 export type MatchOperator = "equal" | "in" | "empty" | "matches";
 
 /** Maximum length of an expression in characters, and maximum depth of nested parentheses and `not`. */
@@ -70,6 +79,7 @@ function readNot(parser: Parser): Expression {
 
 /** Reads `SELECTOR operator VALUE`, `VALUE in SELECTOR` or `SELECTOR is empty`. */
 function readMatch(parser: Parser): Match {
+	// Try `VALUE [not] in SELECTOR` first. If no `in` follows, backtrack and read the same text as a selector.
 	const start = parser.at;
 	const value = readValue(parser);
 	const negated = takeWord(parser, "not");
@@ -79,13 +89,14 @@ function readMatch(parser: Parser): Match {
 	return readOperation(parser, readSelector(parser));
 }
 
+/** Reads the operator that follows a selector, and its value if it has one. */
 function readOperation(parser: Parser, selector: readonly string[]): Match {
-	const match = (operator: MatchOperator, negated: boolean): Match => {
+	const match = (operator: MatchOperator, { negated }: { readonly negated: boolean }): Match => {
 		return { kind: "match", operator, negated, selector, value: readValue(parser) };
 	};
 
-	if (takeText(parser, "==")) return match("equal", false);
-	if (takeText(parser, "!=")) return match("equal", true);
+	if (takeText(parser, "==")) return match("equal", { negated: false });
+	if (takeText(parser, "!=")) return match("equal", { negated: true });
 	if (takeWord(parser, "is")) {
 		const negated = takeWord(parser, "not");
 		if (!takeText(parser, "empty", /(?![a-zA-Z0-9_/.])/y)) throw expectedError(parser, '"empty" or "not empty"');
@@ -93,8 +104,8 @@ function readOperation(parser: Parser, selector: readonly string[]): Match {
 	}
 
 	const negated = takeWord(parser, "not");
-	if (takeWord(parser, "contains")) return match("in", negated);
-	if (takeWord(parser, "matches")) return match("matches", negated);
+	if (takeWord(parser, "contains")) return match("in", { negated });
+	if (takeWord(parser, "matches")) return match("matches", { negated });
 	throw expectedError(parser, '"!=", "==", "contains", "in", "is", "matches" or "not"');
 }
 
@@ -105,16 +116,19 @@ function readSelector(parser: Parser): readonly string[] {
 
 	const selector = [first];
 	for (;;) {
-		const next =
-			parser.text[parser.at] === "["
-				? takePattern(parser, /\[\s*(?:"[^"]*"|`[^`]*`)\s*\]/y)
-						?.slice(1, -1)
-						.trim()
-						.slice(1, -1)
-				: takePattern(parser, /\.[a-zA-Z0-9][a-zA-Z0-9_/]*/y)?.slice(1);
+		const next = readSelectorPart(parser);
 		if (next === undefined) return selector;
 		selector.push(next);
 	}
+}
+
+/** Reads `.name` or `["name"]` (also with backticks) and returns the name. Returns undefined if neither comes next. */
+function readSelectorPart(parser: Parser): string | undefined {
+	if (parser.text[parser.at] !== "[") return takePattern(parser, /\.[a-zA-Z0-9][a-zA-Z0-9_/]*/y)?.slice(1);
+
+	const bracketed = takePattern(parser, /\[\s*(?:"[^"]*"|`[^`]*`)\s*\]/y);
+	const quoted = bracketed?.slice(1, -1).trim();
+	return quoted?.slice(1, -1);
 }
 
 /** Reads a value: a bare word, a number, or a string in double quotes or backticks. */
@@ -149,13 +163,14 @@ function readQuoted(parser: Parser, quote: string): string {
 	throw new DiscoError("FILTER_INVALID", `${formatPosition(parser)}: rule "string": invalid syntax`);
 }
 
+/** Matches a Go escape sequence: a control character, `\xNN`, `\uNNNN` or octal. A backslash on its own is invalid. */
 const escapeForm = /\\(?:([abfnrtv\\])|x([0-9a-fA-F]{2})|u([0-9a-fA-F]{4})|([0-7]{3}))|\\/g;
 const controls: Readonly<Record<string, string>> = {
 	...controlEscapes,
 	"\\": "\\",
 };
 
-/** Decodes Go's escape sequences. Returns undefined if one of them is invalid. */
+/** Decodes Go's escape sequences. Returns undefined if one of them is invalid, or if the text contains a line break. */
 function decodeEscapes(text: string): string | undefined {
 	if (/[\n\r]/.test(text)) return undefined;
 	if (!text.includes("\\")) return text;
@@ -181,7 +196,10 @@ function takeWord(parser: Parser, word: string): boolean {
 	return takeText(parser, word, /[ \t\r\n]/y);
 }
 
-/** Skips whitespace and consumes `wanted`, provided that it comes next and `follows` matches after it. */
+/**
+ * Consumes whitespace and `expected`, and returns true. Consumes nothing and returns false if other text comes next, or
+ * if `lookahead` does not match directly after it.
+ */
 function takeText(parser: Parser, wanted: string, follows?: RegExp): boolean {
 	const start = afterSpace(parser);
 	if (!parser.text.startsWith(wanted, start)) return false;

@@ -2,17 +2,19 @@ import { withTimeLimit, workMsMax } from "../../../lib/async/time-limit.ts";
 import { DiscoError, errorCode } from "../../../lib/errors.ts";
 import { quickWorkMax } from "../../../lib/text/re2.ts";
 
-/** Thrown to abort the first, untimed attempt for an entry. */
+/** Thrown to abort the first attempt to test an entry, which runs without a time limit. */
 const budgetExceeded = new Error("the entry needs a time limit");
 
 /**
- * Limits the time that a filter spends on one entry. It counts the worst-case number of comparisons that the tests
- * need. Real data needs far fewer, so an entry with a high count is not rejected, but tested again under a time limit.
+ * Limits the time that a filter spends on one entry. An entry is first tested without a timer, while the tests add up
+ * how many comparisons they would need in the worst case. If that exceeds a budget, the attempt is aborted. Real data
+ * needs far fewer comparisons than the worst case, so the entry is not rejected but tested again, this time under a
+ * real time limit.
  */
 export class FilterWork {
 	#remaining = 0;
 
-	/** Counts the comparisons of the next test. */
+	/** Deducts the worst-case cost of the next test from the budget, and aborts the attempt if the budget is used up. */
 	spend(comparisons: number): void {
 		this.#remaining -= comparisons;
 		if (this.#remaining < 0) throw budgetExceeded;

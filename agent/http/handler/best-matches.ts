@@ -8,16 +8,18 @@ export function bestMatches<Item>(
 	countMax: number,
 	getTexts: (item: Item) => readonly string[],
 ): readonly Item[] {
-	const wanted = text.toLowerCase();
-	const words = wanted.split(/\s+/);
+	const searchText = text.toLowerCase();
+	const words = searchText.split(/\s+/);
 
-	const groups: Item[][] = [[], [], []];
+	const exactMatches: Item[] = [];
+	const prefixMatches: Item[] = [];
+	const wordMatches: Item[] = [];
 	for (const item of items) {
 		const texts = getTexts(item).map((each) => each.toLowerCase());
-		if (texts.includes(wanted)) groups[0]?.push(item);
-		else if (texts.some((each) => each.startsWith(wanted))) groups[1]?.push(item);
-		else if (words.every((word) => texts.some((each) => each.includes(word)))) groups[2]?.push(item);
+		if (texts.includes(searchText)) exactMatches.push(item);
+		else if (texts.some((each) => each.startsWith(searchText))) prefixMatches.push(item);
+		else if (words.every((word) => texts.some((each) => each.includes(word)))) wordMatches.push(item);
 	}
 
-	return groups.flat().slice(0, countMax);
+	return [...exactMatches, ...prefixMatches, ...wordMatches].slice(0, countMax);
 }

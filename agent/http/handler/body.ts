@@ -4,7 +4,10 @@ import { bodyText, type Decoder, decodeBody, type JsonBody } from "../../../lib/
 import { decodeText, utf16Order } from "../../../lib/text/index.ts";
 import type { ApiRequest } from "./route.ts";
 
-/** Number of bytes to decode between two pauses. If they are not valid UTF-8, this takes a few milliseconds. */
+/**
+ * Number of bytes to decode before yielding to the event loop. This takes a few milliseconds in the worst case, which
+ * is invalid UTF-8.
+ */
 const stepBytes = 64 * 1024;
 
 /**
@@ -28,7 +31,10 @@ export function* textInSteps(body: Uint8Array): Steps<string> {
 	return pieces.join("");
 }
 
-/** Returns the body in the form that `decodeBody` accepts. */
+/**
+ * Returns the body for `decodeBody`: the result that `dispatch` has already parsed if the body is large, or else its
+ * text.
+ */
 export function jsonBody({ body, parsedBody }: ApiRequest): JsonBody {
 	return parsedBody ?? withoutPause(textInSteps(body));
 }
@@ -38,7 +44,10 @@ export function isBlank(body: JsonBody): boolean {
 	return !/\S/.test(bodyText(body));
 }
 
-/** Like `decodeBody`, for the few endpoints whose 400 errors begin with a different prefix. */
+/**
+ * Decodes a JSON body like `decodeBody`, but starts the message of the 400 error with `prefix`. Some of Consul's
+ * endpoints use a different prefix than the usual "Request decode failed".
+ */
 export function decodeBodyOr<Value>(prefix: string, body: JsonBody, decode: Decoder<Value>): Value {
 	try {
 		return decodeBody(body, decode);

@@ -1,7 +1,7 @@
-/** Describes an operation in the OpenAPI document, beyond its path, permission and parser. */
+/** The information about an operation that the OpenAPI document needs and cannot derive from the route itself. */
 export interface Description {
 	readonly summary: string;
-	/** Names from `parameters` or `groups`. */
+	/** The query parameters that the operation accepts, as keys of `parameters` or `groups` below. */
 	readonly query?: readonly (keyof typeof parameters | keyof typeof groups)[];
 	/** Name of the path's last segment, for a route that matches everything below its path. */
 	readonly item?: string;
@@ -18,9 +18,9 @@ export interface Description {
 export const parameters = {
 	acquire: ["string", "acquire the lock for this session"],
 	after: ["string", "return only entries after this one, to read the next page"],
-	address: ["string", "host:port of the server, or the host and path of requests"],
+	address: ["string", "host:port of the Raft server; for the request log, the host and path to filter by"],
 	all: ["flag", "also list the services that have not changed"],
-	as: ["string", "json, yaml, hcl or toml"],
+	as: ["string", "syntax of the text: json, yaml, hcl or toml"],
 	author: ["string", "name of the author; ignored if the request has a token"],
 	authmethod: ["string", "return only entries for this auth method"],
 	brief: ["flag", "omit check outputs, notes and definitions, and the node names of services"],
@@ -39,7 +39,7 @@ export const parameters = {
 	for: ["string", "how long to drain, such as 10s"],
 	format: [
 		"string",
-		"text or prometheus; for a snapshot: consul, or consul-before-join for Consul servers that the agents will join later",
+		"response format, such as text (health) or prometheus (metrics). For a snapshot, use consul, or consul-before-join if the agents will join the Consul servers later",
 	],
 	global: ["flag", "include all datacenters"],
 	hash: ["string", "wait until the content's hash differs from this one"],
@@ -51,14 +51,14 @@ export const parameters = {
 	kind: ["string", "kinds of changes, separated by commas"],
 	"local-only": ["boolean", "query only this agent"],
 	logjson: ["flag", "write each line as a JSON object"],
-	loglevel: ["string", "trace, debug, info, warn or error"],
+	loglevel: ["string", "minimum log level: trace, debug, info, warn or error"],
 	lost: ["flag", "also list the failed servers that autopilot removed"],
 	max_stale: ["string", "allow a response from any server whose data is no older than this"],
 	move: ["flag", "delete the keys that were copied"],
 	name: ["string", "return only events with this name"],
 	near: ["string", "sort by distance from this node; _agent means the agent's own node"],
 	node: ["string", "name of a node; for events, a regular expression that matches node names"],
-	"node-meta": ["string", "key:value in the node's metadata; may be repeated"],
+	"node-meta": ["string", "key:value in the node's metadata; can be repeated"],
 	note: ["string", "output of the check, or reason for changing a key"],
 	overwrite: ["flag", "replace existing keys"],
 	passing: ["boolean", "return only instances whose checks all pass"],
@@ -68,7 +68,7 @@ export const parameters = {
 	prune: ["flag", "remove the member from the list"],
 	q: ["string", "text to search for"],
 	raw: ["flag", "return only the value"],
-	reason: ["string", "reason to show"],
+	reason: ["string", "reason for the maintenance"],
 	recurse: ["flag", "include all keys with this prefix"],
 	prefix: ["string", "key prefix"],
 	probe: ["string", "an ID chosen by the caller; each balancer probes each instance once per ID"],
@@ -84,24 +84,24 @@ export const parameters = {
 	separator: ["string", "list keys only up to the first occurrence of this separator after the prefix"],
 	service: [
 		"string",
-		"name of a service (may be repeated when listing instances); for events, a regular expression that matches service names",
+		"name of a service (can be repeated when listing instances); for events, a regular expression that matches service names",
 	],
 	session: ["string", "ID of a session"],
 	servicename: ["string", "return only tokens with this service identity"],
 	since: ["string", "return only changes after this time, or within this duration, such as 1h"],
 	stale: ["flag", "allow a response from any server"],
 	stream: ["flag", "send an event whenever the result changes (Server-Sent Events); use Last-Event-ID to resume"],
-	tag: ["string", "tag of the service; may be repeated"],
+	tag: ["string", "tag of the service; can be repeated"],
 	timeout: ["string", "maximum time to wait for responses, such as 5s"],
 	to: ["string", "the new key or prefix"],
 	values: ["flag", "search the values, too"],
-	type: ["string", "A (default), AAAA, ANY, SRV or TXT"],
+	type: ["string", "DNS record type: A (default), AAAA, ANY, SRV or TXT"],
 	wait: ["string", "maximum time to wait, such as 5m"],
-	view: ["string", "counts (the default), summary or history"],
+	view: ["string", "traffic data to return: counts (default), summary or history"],
 	wan: ["flag", "use the WAN pool"],
 } as const;
 
-/** Parameters that are used together. */
+/** Named sets of parameters that many operations share. `modes` selects the datacenter and the consistency mode. */
 export const groups = {
 	modes: ["dc", "stale", "consistent", "max_stale"],
 	blocking: ["dc", "stale", "consistent", "max_stale", "index", "wait", "stream", "delta"],

@@ -62,8 +62,8 @@ export function badRequest(message: string): DiscoError {
 }
 
 /**
- * Returns the status and text for an error that a handler threw. `unexpected` means that the error is a bug in disco
- * and has to be logged.
+ * Returns the response for an error that a handler threw. `unexpected` means that the error is a bug in disco, so the
+ * caller must log it.
  */
 export function failureReply(thrown: unknown): { readonly reply: Reply; readonly unexpected: boolean } {
 	if (!(thrown instanceof DiscoError)) return { reply: plainText(500, errorMessage(thrown)), unexpected: true };
@@ -72,11 +72,12 @@ export function failureReply(thrown: unknown): { readonly reply: Reply; readonly
 	return { reply: plainText(status, wireText(thrown), headers), unexpected: false };
 }
 
-/** Returns whether the same request is likely to succeed later. */
+/** Returns whether the error is a temporary overload, so that the same request is likely to succeed later. */
 function isOverload(status: number, { retryable }: DiscoError): boolean {
 	return retryable && (status === 429 || status === 503);
 }
 
+/** Returns the body of the error response, with the prefix that Consul uses for this kind of error. */
 function wireText(error: DiscoError): string {
 	switch (error.code) {
 		case "JSON_INVALID":

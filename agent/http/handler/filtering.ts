@@ -16,8 +16,9 @@ export function compileFilterParam(request: ApiRequest, schema: SchemaName): Pre
 }
 
 /**
- * Like `compileFilterParam`, for the agent's own checks. As recorded from Consul, a syntax error always fails, but an
- * unknown selector only fails if there is an entry to test.
+ * Like `compileFilterParam`, but compiles the expression only when the first entry is tested. This reproduces Consul's
+ * behaviour for `/v1/agent/checks`: a syntax error always fails, but an unknown selector fails only if there is an
+ * entry to test.
  */
 export function compileFilterParamLazily(request: ApiRequest, schema: SchemaName): Predicate | undefined {
 	const text = request.query.first("filter");
@@ -32,18 +33,16 @@ export function compileFilterParamLazily(request: ApiRequest, schema: SchemaName
 }
 
 /**
- * Returns the items that pass the filter, or the same array if there is no filter. The filter sees the items as the API
- * presents them.
+ * Returns the items that pass the filter, or the same array if there is no filter. `shape` converts an item to the form
+ * in which the API presents it, because filters refer to the API's field names.
  */
 export function applyFilter<Item>(
 	filter: Predicate | undefined,
 	items: readonly Item[],
 	shape: (item: Item) => Encodable,
 ): readonly Item[] | Promise<readonly Item[]> {
-	return filter === undefined
-		? items
-		: inSlices(
-				filterInSteps(items, (item) => filter(shape(item))),
-				nodeClock,
-			);
+	if (filter === undefined) return items;
+
+	const steps = filterInSteps(items, (item) => filter(shape(item)));
+	return inSlices(steps, nodeClock);
 }

@@ -9,14 +9,14 @@ const noteCharactersMax = 500;
 const authorCharactersMax = 100;
 
 /**
- * Returns the key that a request refers to: the rest of its path, or else `?key=`. The parameter exists because clients
- * and proxies rewrite paths that contain `//` or `..`.
+ * Returns the KV key that a request refers to: the rest of its path, or else `?key=`. The parameter exists because
+ * clients and proxies rewrite paths that contain `//` or `..`. Consul has no such parameter, so `-compat` ignores it.
  */
 export function keyName({ item, query }: ApiRequest, context: Pick<Context, "config">): string {
 	return item === "" && !context.config.compat ? checkedKey(query.first("key") ?? "", context) : item;
 }
 
-/** Validates a key that did not come from the path. Rejects the same characters that are rejected in paths. */
+/** Returns a key that did not come from the path, after checking it for the characters that are rejected in paths. */
 export function checkedKey(key: string, { config }: Pick<Context, "config">): string {
 	if (config.allowUnprintable === true || isPrintable(key)) return key;
 	throw badRequest(`key ${JSON.stringify(key)} contains control characters; nothing was written`);
@@ -38,9 +38,13 @@ export function keyWriteOptions(request: ApiRequest, { config }: Pick<Context, "
 	};
 }
 
+/**
+ * Returns a free-text parameter with its whitespace collapsed. Fails with 400 if it is too long or has control
+ * characters.
+ */
 function readTextParam({ query }: ApiRequest, parameter: string, charactersMax: number): string {
 	const text = (query.first(parameter) ?? "").replace(/\s+/g, " ").trim();
-	// These values are also printed in terminals.
+	// These values are later printed in terminals, which would interpret control characters.
 	if (/\p{Cc}/u.test(text)) throw badRequest(`${parameter} contains control characters`);
 	if (text.length <= charactersMax) return text;
 	throw badRequest(`${parameter} must be at most ${charactersMax} characters long (got ${text.length})`);

@@ -1,14 +1,14 @@
 import type { ApiRequest, Context } from "./route.ts";
 
-/** Returns whether the request is for another datacenter, in which case the distances to its nodes are unknown. */
+/** Returns whether the request is for another datacenter. */
 export function isForOtherDatacenter({ query }: ApiRequest, { datacenter }: Context["config"]): boolean {
 	const wanted = query.first("dc") ?? "";
 	return wanted !== "" && wanted !== datacenter;
 }
 
 /**
- * Sorts items by their distance from `near=NODE` (or `_agent`), nearest first. Returns the same array if `near` is
- * absent or the distances are unknown.
+ * Sorts items by network distance from the node in `?near=` (`_agent` means this agent's node), nearest first. Returns
+ * the same array if `near` is absent or the distances are unknown, as they are for nodes in another datacenter.
  */
 export function nearestFirst<Item>(
 	request: ApiRequest,

@@ -13,14 +13,15 @@ import type { FairQueue } from "../../util/fair-queue/index.ts";
 import type { RecordWrite } from "./write-event.ts";
 
 /**
- * An address to listen on for HTTP, or for HTTPS if `secure` is set. Port 0 selects a free port. `path` is a Unix
- * socket, given with its owner and mode.
+ * An address to listen on for HTTP, or for HTTPS if `secure` is set. It is either a TCP address, where port 0 selects a
+ * free port, or the `path` of a Unix socket together with its owner and mode.
  */
 export type HttpListenAddress =
 	| {
 			readonly host: string;
 			readonly port: number;
 			readonly secure?: true;
+			/** Returns whether to accept connections from this client IP address (default: all are accepted). */
 			readonly admits?: (client: string) => boolean;
 	  }
 	| ({ readonly path: string; readonly secure?: true } & SocketPermissions);
@@ -43,7 +44,10 @@ export interface HttpConfig extends Partial<HttpSettings> {
 	readonly pretty: boolean;
 	/** Whether checks that run a command may be registered. Otherwise they are rejected with 500, as in Consul. */
 	readonly scriptChecks: boolean;
-	/** Whether to accept only what Consul accepts (`-compat`): no registration envelope, and no `script`. */
+	/**
+	 * Whether to behave exactly like Consul (`-compat`). For example, disco's additional endpoints and its lenient forms
+	 * of registration are then unavailable.
+	 */
 	readonly compat: boolean;
 	/** Returns whether a secret is the token that `disco cluster join` stored for CLI commands on this machine. */
 	readonly isMachineToken?: (secret: string) => boolean;
@@ -51,7 +55,7 @@ export interface HttpConfig extends Partial<HttpSettings> {
 	readonly defaultAclPolicy?: "allow" | "deny";
 }
 
-/** The metrics that `/v1/agent/metrics` shows. The API counts its own requests there, too. */
+/** The metrics that `/v1/agent/metrics` shows. The API also records its request durations in them. */
 export interface MetricsOptions {
 	readonly metrics: Metrics;
 	/** Prefix of every metric's name (`telemetry.metrics_prefix`). */
@@ -70,7 +74,10 @@ export interface MetricsOptions {
 export interface UiOptions {
 	/** The directory with the built files (`dist/ui`). They are read when the UI is first opened. */
 	readonly dir: string;
-	/** Set if the directory is user-supplied (`ui_config.dir`). Holds additional values that its page may show. */
+	/**
+	 * Set if `dir` holds a custom UI (`ui_config.dir`) instead of disco's. It has additional values for that UI's
+	 * `index.html`.
+	 */
 	readonly users?: { readonly primaryDatacenter: string };
 	/** Base path of the pages, with a slash at both ends, such as `/ui/`. */
 	readonly contentPath: string;
@@ -78,7 +85,7 @@ export interface UiOptions {
 	readonly dashboards?: Readonly<Record<string, string>>;
 	/** Whether the UI hides all write actions (`ui_config.read_only`; default: false). */
 	readonly isReadOnly?: boolean;
-	/** How the UI reads metrics (default: it reads none). */
+	/** The metrics server that the UI queries for its charts (default: the UI shows no metrics). */
 	readonly metrics?: UiMetricsConfig;
 }
 
@@ -95,25 +102,27 @@ export type ComputeVerdict = (request: {
 	readonly endpoints: Endpoints;
 	readonly token: string;
 	readonly permissions: Authorizer;
+	/** Whether the token may also see the problems of this agent itself. */
 	readonly mayReadAgent: boolean;
 	/** Empty for the agent's own datacenter. */
 	readonly datacenter: string;
 	/** How far the agent's clock is ahead of the caller's. */
 	readonly clockAheadMs?: number | undefined;
+	/** Whether to include the balancers' routes in the result. */
 	readonly withRoutes?: boolean;
 }) => Promise<Verdict>;
 
 /** Lets a server cache responses and share them between clients. */
 export interface CacheOptions {
 	readonly store: {
-		/** Counts the changes that `listen` reports. */
+		/** The number of state changes so far. */
 		readonly changes: number;
 		/** Calls `listener` for each state change, until it is replaced by another listener or by undefined. */
 		listen(listener: ChangeListener | undefined): void;
 	};
 	/** Returns whether this server may serve reads in the default consistency mode. */
 	readonly mayServeReads: () => boolean;
-	/** Calls `changed` as soon as the result of `mayServeReads` changes. */
+	/** Registers `changed` to be called whenever the result of `mayServeReads` changes. */
 	readonly onLeadership: (changed: () => void) => void;
 	/**
 	 * Returns whether a token's permissions stay valid until an ACL table changes. This is false for tokens that can
@@ -122,13 +131,14 @@ export interface CacheOptions {
 	readonly hasLastingPermissions: (token: string) => boolean;
 }
 
-/** Gives this agent an identity in a previously open cluster, and logs in its operator. */
+/** The steps that this agent performs while a cluster without TLS and ACLs (an open cluster) is being secured. */
 export interface ClusterActions {
-	/** Creates the cluster's CA. `authority` is an existing CA to use for this (PEM). */
+	/** Creates the cluster's CA. If `authority` is set, that existing CA (PEM) is used to do so. */
 	secure(request: {
 		readonly managementToken: string;
 		readonly authority: { readonly certificate: string; readonly privateKey: string } | undefined;
 	}): Promise<void>;
+	/** Uses a join token to obtain this agent's certificate. */
 	join(token: string): Promise<void>;
 	/** Returns a management token to a caller that has proved that it can access this server's data directory. */
 	login(proof: string): Promise<string>;
@@ -142,11 +152,11 @@ export interface HttpServerOptions {
 	readonly rpcCertificate?: () => string | undefined;
 	readonly endpoints: GuardedEndpoints;
 	readonly local: LocalAgent;
-	/** The gossip pool, for joining, leaving and gossip keys. Without it, the agent has no other members. */
+	/** The gossip pool, for joining, leaving and gossip keys. Without it, the agent is the only member of its cluster. */
 	readonly pool?: MemberPool | undefined;
 	/**
-	 * Resolves the permissions of request tokens. Without it (ACLs off), everything is allowed. It may change, so do not
-	 * cache it.
+	 * Resolves the permissions of request tokens. Without it (ACLs off), everything is allowed. This property changes
+	 * when a running cluster is secured, so read it on every use.
 	 */
 	readonly permissions?: PermissionsSource | undefined;
 	/** The agent's own tokens, one of which is used for requests without a token (default: none). */
@@ -163,13 +173,13 @@ export interface HttpServerOptions {
 	 * has been sent.
 	 */
 	readonly leave: () => Promise<void>;
-	/** Absent if the agent cannot have an identity. */
+	/** Absent if the agent has no persistent state, and therefore cannot store a certificate. */
 	readonly cluster?: ClusterActions;
 	/** The web UI. Without it, `/` and `/ui/` return 404. */
 	readonly ui?: UiOptions | undefined;
-	/** Without it, `/v1/disco/dns` rejects all lookups. */
+	/** Serves `/v1/disco/dns`. Without it, that endpoint rejects all lookups. */
 	readonly dnsLookup?: DnsLookup;
-	/** Without it, `/v1/disco/verdict` returns 404. */
+	/** Computes the cluster's status for `/v1/disco/verdict`. Without it, that endpoint returns 404. */
 	readonly judge?: ComputeVerdict | undefined;
 	/** Sends a sample notification to the receivers in `DISCO_NOTIFY`. Undefined if there are none. */
 	readonly sendSample?: (() => Promise<readonly NotifyResult[]>) | undefined;
@@ -177,9 +187,9 @@ export interface HttpServerOptions {
 	readonly devStatus?: (() => unknown) | undefined;
 	/** Without it, `/v1/agent/metrics` is empty. */
 	readonly metrics?: MetricsOptions;
-	/** Without it, every response is computed from scratch. */
+	/** Enables the response cache. Without it, every response is computed from scratch. */
 	readonly cache?: CacheOptions | undefined;
-	/** Schedules requests (default: a queue that only HTTP uses). */
+	/** Decides when requests run if the agent is busy (default: a separate queue for HTTP requests). */
 	readonly queue?: FairQueue;
 	/** Records the programs that wait for changes. Without it, nothing is recorded. */
 	readonly consumers?: ConsumerLog | undefined;
@@ -191,11 +201,13 @@ export interface HttpServerOptions {
 
 export interface HttpServer {
 	/**
-	 * Listens on all addresses and returns them with the ports that were assigned. Fails with `ADDRESS_IN_USE` or
-	 * `ADDRESS_NOT_AVAILABLE`, and then listens on none of them.
+	 * Listens on all addresses and returns them with the ports that were assigned. If one address fails (`ADDRESS_IN_USE`
+	 * or `ADDRESS_NOT_AVAILABLE`), the others are closed again.
 	 */
 	start(): Promise<readonly HttpListenAddress[]>;
-	/** Explains requests on behalf of client agents, as `POST /v1/acl/explain` does. */
+	/**
+	 * Explains which ACL rules allow or deny a request, as `POST /v1/acl/explain` does. Client agents call this over RPC.
+	 */
 	readonly explain: Explain;
 	/** Replaces the TLS settings for new connections. Existing connections keep theirs. */
 	replaceTls(tls: HttpTls): void;

@@ -2,7 +2,10 @@ import type { StringMap } from "../../endpoints/index.ts";
 import { badRequest } from "./failures.ts";
 import type { ApiRequest } from "./route.ts";
 
-/** Reads `node-meta=key:value`. A node must have all given pairs. Without a colon, the value is empty. */
+/**
+ * Reads all `node-meta=key:value` parameters, which select the nodes that have every given pair. A parameter without a
+ * colon has an empty value.
+ */
 export function parseNodeMetaParams(request: ApiRequest): { readonly nodeMeta?: StringMap } {
 	const pairs = request.query.all("node-meta");
 	if (pairs.length === 0) return {};
@@ -35,7 +38,7 @@ export function parseEnableParam(request: ApiRequest): boolean {
 	return enable;
 }
 
-/** Reads `passing`, which is a boolean that defaults to true if it is present without a value. */
+/** Reads the boolean parameter `passing`. It is false if it is absent, and true if it is present without a value. */
 export function parsePassingParam({ query }: ApiRequest): boolean {
 	const text = query.first("passing");
 	if (text === undefined) return false;

@@ -17,7 +17,10 @@ type PathCheckResult =
 	| { readonly kind: "moved"; readonly location: string }
 	| { readonly kind: "good"; readonly path: string };
 
-/** Most paths consist only of these characters and need no more checks. */
+/**
+ * Matches paths without escapes, empty segments or segments that start with a dot. Most paths are like this, and they
+ * need no other checks.
+ */
 const plain = /^(?:\/[\w:~!$&'()*+,;=@-][\w.:~!$&'()*+,;=@-]*)+\/?$/;
 
 /** Returns whether a path needs neither decoding nor a redirect. */
@@ -39,7 +42,7 @@ export function checkRequestPath(rawPath: string, allowUnprintable = false): Pat
 	}
 	if (!allowUnprintable && !isPrintable(path)) return { kind: "refused", why: "" };
 
-	// The path is cleaned before it is decoded, because a key may contain two slashes in a row if they are escaped.
+	// Clean the raw path, not the decoded one, so that a key can contain two slashes in a row if they are escaped.
 	const clean = cleanPath(rawPath);
 	return clean === rawPath ? { kind: "good", path } : { kind: "moved", location: clean };
 }

@@ -1,4 +1,7 @@
-/** The long name for `dc`, available since Consul 1.16. Ignoring it would send writes to the wrong datacenter. */
+/**
+ * The long name for `dc`, which Consul accepts since 1.16. It must be supported, because ignoring it would send writes
+ * to the wrong datacenter.
+ */
 const longDatacenter = "datacenter";
 
 /** The parameters after the `?`. If a parameter is repeated, its first value is used, except by `all`. */
@@ -56,18 +59,22 @@ export const noParameters = createQuery(new Map());
 const percent = 0x25;
 
 /**
- * Decodes a name or value. Returns undefined for an invalid escape. Invalid UTF-8, such as in a note from a Latin-1
- * terminal, becomes U+FFFD, as in Go's JSON. `decodeURIComponent` would throw in that case, which is too slow if there
- * are thousands of parameters.
+ * Decodes a name or value. Returns undefined for a malformed escape. Invalid UTF-8, such as in a note from a Latin-1
+ * terminal, becomes U+FFFD, as in Go's JSON. Such text is decoded by hand, because `decodeURIComponent` would throw,
+ * and exceptions are too slow if there are thousands of parameters.
  */
 function decodeComponent(text: string): string | undefined {
 	const spaced = text.includes("+") ? text.replaceAll("+", " ") : text;
 	if (!spaced.includes("%")) return spaced;
 
-	// Escapes of ASCII characters are always valid.
-	if (!/%(?![0-7][0-9a-f])/i.test(spaced)) return decodeURIComponent(spaced);
-	if (/%(?![0-9a-f]{2})/i.test(spaced)) return undefined;
+	// If all escapes encode ASCII characters, they are valid UTF-8, so `decodeURIComponent` cannot throw.
+	const hasOnlyAsciiEscapes = !/%(?![0-7][0-9a-f])/i.test(spaced);
+	if (hasOnlyAsciiEscapes) return decodeURIComponent(spaced);
 
+	const hasMalformedEscape = /%(?![0-9a-f]{2})/i.test(spaced);
+	if (hasMalformedEscape) return undefined;
+
+	// Decode in place: each `%XX` shrinks to one byte, so writing never overtakes reading.
 	const bytes = Buffer.from(spaced);
 	let length = 0;
 	for (let at = 0; at < bytes.length; at++) {
@@ -79,6 +86,7 @@ function decodeComponent(text: string): string | undefined {
 
 /** Returns the value of a hexadecimal digit, given its character code. */
 function hexDigit(code = 0): number {
+	// The low four bits are 0 to 9 for the digits, and 1 to 6 for the letters in either case.
 	return (code & 0x0f) + (code > 0x39 ? 9 : 0);
 }
 

@@ -21,6 +21,7 @@ export function resolveReadLimits(config: HttpConfig): ReadLimits {
 export interface ReadRequest extends ReadOptions {
 	/** Value of the `X-Consul-Effective-Consistency` header. */
 	readonly effective: "leader" | "consistent" | "stale";
+	/** Whether the client allows a cached response (`?cached`). */
 	readonly cached: boolean;
 }
 
@@ -29,7 +30,8 @@ export interface ReadRequest extends ReadOptions {
  * 400 for invalid values and for mutually exclusive modes.
  */
 export function readOptions(request: ApiRequest): ReadRequest {
-	const { query, token, notes } = request;
+	const { query, token, watchSet } = request;
+	// Most requests have no parameters, so they skip the parsing.
 	const isPlain = query.isEmpty && request.headers["cache-control"] === undefined;
 	const minIndex = isPlain ? 0 : parseIndex(query.first("index"));
 	const maxWaitMs = isPlain ? waitDefaultMs : parseWait(query.first("wait"), request.readLimits);
@@ -48,7 +50,7 @@ export function readOptions(request: ApiRequest): ReadRequest {
 		maxWaitMs,
 		signal: minIndex > 0 ? request.signal() : undefined,
 		filter: query.first("filter") || undefined,
-		notes,
+		notes: watchSet,
 	};
 }
 
@@ -74,17 +76,18 @@ export function parseConsistency(request: ApiRequest): Consistency {
 	if (stale && consistent) throw badRequest("Cannot specify ?stale with ?consistent, conflicting semantics.");
 	if (cached && consistent) throw badRequest("Cannot specify ?cached with ?consistent, conflicting semantics.");
 
+	const nonDefaultMode = stale ? "stale" : consistent ? "consistent" : undefined;
 	return {
-		consistency: stale ? "stale" : consistent ? "consistent" : "default",
-		effective: stale ? "stale" : consistent ? "consistent" : "leader",
+		consistency: nonDefaultMode ?? "default",
+		effective: nonDefaultMode ?? "leader",
 		maxStaleMs,
 		cached,
 	};
 }
 
 /**
- * Reads only `wait`, for a response from the agent's own state. Like Consul, it also fails with 400 for an invalid
- * `index`.
+ * Returns the wait time for a request that blocks on the agent's local state. Such a request does not use `index`, but
+ * an invalid `index` still fails with 400, as in Consul.
  */
 export function parseWaitParam({ query, readLimits }: ApiRequest): number {
 	const waitMs = parseWait(query.first("wait"), readLimits);
@@ -92,7 +95,7 @@ export function parseWaitParam({ query, readLimits }: ApiRequest): number {
 	return waitMs;
 }
 
-/** Returns `dc` and the token. */
+/** Returns the options of a write: the target datacenter (`?dc`) and the token. */
 export function writeOptions(request: ApiRequest): WriteOptions {
 	return { datacenter: request.query.first("dc") ?? "", token: request.token };
 }
@@ -116,7 +119,10 @@ function parseMaxStale(text: string | undefined): number | undefined {
 	return maxStaleMs;
 }
 
-/** Rejects invalid numbers, even though the header only has an effect together with `?cached`. */
+/**
+ * Fails with 400 if `max-age` or `stale-if-error` is not a number. This applies to every read, even though the header
+ * only matters together with `?cached`.
+ */
 function checkCacheControl(header: string | undefined): void {
 	if (header === undefined) return;
 	for (const part of header.split(",")) {

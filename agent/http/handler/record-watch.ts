@@ -27,8 +27,8 @@ const watchedRoutes: ReadonlyMap<string, Use["Kind"]> = new Map([
 const webUi = "disco-ui";
 
 /**
- * Records the client of a request that waits for changes. Returns the function to call when the request ends, or
- * undefined if the client is not recorded.
+ * Records that a client is watching a service, node or key, so that `/v1/disco/consumers` can list the programs that
+ * depend on it. Returns the function to call when the request ends, or undefined if the request is not recorded.
  */
 export function recordWatch(
 	route: string,
@@ -41,7 +41,8 @@ export function recordWatch(
 	const { item, query, headers } = request;
 	const datacenter = query.first("dc") ?? "";
 	const tool = headers["x-disco-client"];
-	if (tool === webUi || (datacenter !== "" && datacenter !== config.datacenter)) return undefined;
+	const isForOtherDatacenter = datacenter !== "" && datacenter !== config.datacenter;
+	if (tool === webUi || isForOtherDatacenter) return undefined;
 
 	return consumers.recordWatch({
 		use: describeUse(kind, route, request),
@@ -57,6 +58,6 @@ function describeUse(kind: Use["Kind"], route: string, { item, query }: Pick<Api
 		const isPrefix = query.has("recurse") || query.has("keys");
 		return { Kind: isPrefix ? "prefix" : "key", Name: item || (query.first("key") ?? "") };
 	}
-	// This path ends with a check state, not a name.
+	// The last segment of `/v1/health/state/` is a check state rather than a service name, so no name is recorded.
 	return { Kind: kind, Name: route === "/v1/health/state/" ? "" : item };
 }

@@ -7,6 +7,16 @@ export interface Reply {
 	readonly body: ReplyBody;
 }
 
+/**
+ * The body of a reply:
+ *
+ * - `empty`: no body.
+ * - `text`: plain text, usually an error message.
+ * - `json`: a value that is encoded in one step.
+ * - `json-pieces`: a list or object that may be large, and is therefore encoded item by item.
+ * - `bytes`: content that is already encoded.
+ * - `stream`: content that is sent while it is being produced.
+ */
 export type ReplyBody =
 	| { readonly kind: "empty" }
 	| { readonly kind: "text"; readonly text: string }
@@ -25,10 +35,11 @@ export type ReplyBody =
 	| { readonly kind: "stream"; readonly pieces: AsyncIterable<Uint8Array | string>; readonly contentType: string };
 
 /**
- * A JSON list or object that may be large. It is encoded piece by piece, so that it does not block the event loop, and
- * only once for all readers of the same `source`.
+ * A JSON list or object that may be large. It is encoded item by item, so that it does not block the event loop. If
+ * `shared` is set, it is encoded only once for all clients.
  */
 export interface JsonPieces {
+	/** The opening bracket, which tells a list from an object. */
 	readonly open: "[" | "{";
 	readonly items: readonly unknown[];
 	/** Encodes an element of a list, or a member of an object with its name, at indentation level 1. */
@@ -39,11 +50,14 @@ export interface JsonPieces {
 	 */
 	readonly keyOf?: ((item: unknown) => string) | undefined;
 	/**
-	 * The object that the pieces were built from, and a name for this view of it. Absent if the response is for this
-	 * reader only.
+	 * The cache key for the encoded response. `source` is the state's result that the items come from, and `view` names
+	 * the format, because one result can be presented in several. Absent if the response is specific to this client.
 	 */
 	readonly shared?: { readonly source: object; readonly view: string } | undefined;
-	/** Whether the items were filtered or sorted for this reader from records that other responses also contain. */
+	/**
+	 * Whether the items are state records that were filtered or sorted for this client. The response as a whole cannot be
+	 * shared then, but the encoded text of each record can.
+	 */
 	readonly isSelection?: boolean | undefined;
 }
 
@@ -58,8 +72,8 @@ export function plainText(status: number, text: string, headers: Headers = {}): 
 }
 
 /**
- * Sends the pieces as they are produced. Waits while the client is not reading, and ends `pieces` when the client
- * disconnects.
+ * Returns a reply that sends the pieces as they are produced. Sending pauses while the client is not reading, and the
+ * iteration ends when the client disconnects.
  */
 export function stream(pieces: AsyncIterable<Uint8Array | string>, contentType: string, headers: Headers = {}): Reply {
 	return { status: 200, headers, body: { kind: "stream", pieces, contentType } };

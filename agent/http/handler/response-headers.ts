@@ -56,12 +56,12 @@ export function catalogHeaders(
 }
 
 /**
- * Returns the headers that indicate whether the agent has seen the same request with this token before, and how old the
- * response is.
+ * Returns the `X-Cache` and `Age` headers for a `?cached` request, and remembers the request. The headers report a hit
+ * if the agent has seen the same request with the same token before.
  */
 export function cacheHeaders(request: ApiRequest, context: Context): Headers {
 	const key = `${request.token} ${withoutWaitParameters(request.url)}`;
-	// The age is always 0, because servers respond from their own state.
+	// The age is always 0, because the response is in fact computed afresh rather than taken from a cache.
 	if (context.cachedRequests.get(key) === true) return { "X-Cache": "HIT", Age: "0" };
 	context.cachedRequests.set(key, true);
 	return { "X-Cache": "MISS" };

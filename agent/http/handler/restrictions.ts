@@ -11,8 +11,9 @@ export interface Restrictions {
 	 */
 	readonly limitWrites: boolean;
 	/**
-	 * Returns the rejection for a write, or undefined if it is allowed. `address` is the connection's address, which is
-	 * empty for a Unix socket. If there is a `visitor`, its address must be allowed too.
+	 * Returns the rejection for a write, or undefined if it is allowed. `address` is the connection's address; it is
+	 * empty for a Unix socket, which may always write. `visitor` is the address of a client that came through the
+	 * balancer (see `visitors.ts`), and must be allowed too.
 	 */
 	checkWrite(address: string, visitor?: string): Reply | undefined;
 }
@@ -26,9 +27,8 @@ export function createRestrictions({ blockEndpoints = [], allowWriteFrom = [] }:
 		checkPath: (path) => (blockEndpoints.some((prefix) => path.startsWith(prefix)) ? blocked : undefined),
 		limitWrites: !writers.isEmpty,
 		checkWrite(address, visitor = "") {
-			return writers.isEmpty || [address, visitor].every((each) => each === "" || writers.has(each))
-				? undefined
-				: restricted;
+			const isAllowed = writers.isEmpty || [address, visitor].every((each) => each === "" || writers.has(each));
+			return isAllowed ? undefined : restricted;
 		},
 	};
 }

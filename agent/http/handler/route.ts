@@ -27,16 +27,20 @@ export interface Route {
 	/** Whether the body may be large. `body` is then empty, and the handler reads `bodyStream` piece by piece. */
 	readonly streamsBody?: boolean;
 	/**
-	 * Set for routes that are used so often that their common requests bypass Fastify. Their request and response bodies
-	 * cannot be streamed.
+	 * Set for routes that are used so often that their common requests bypass node:http and Fastify (see `quick/`). Their
+	 * request and response bodies cannot be streamed.
 	 */
 	readonly isQuick?: true;
-	/** Handles methods that are not in `methods`, where Consul treats them differently than on other routes. */
+	/**
+	 * Replaces the default response to methods that are not in `methods`. It is for routes on which Consul deviates from
+	 * that default.
+	 */
 	readonly otherMethod?: (method: string, item: string) => Reply;
 }
 
 export type Method = "GET" | "PUT" | "POST" | "DELETE";
 
+/** One HTTP method of a route. A `guarded` operation must list the endpoint methods that it calls. */
 export type Operation = OperationBase &
 	(
 		| { readonly permission: "guarded"; readonly asks: readonly MethodName[] }
@@ -45,14 +49,14 @@ export type Operation = OperationBase &
 
 interface OperationBase {
 	/**
-	 * `open`: no permission is needed.
+	 * How the request is authorized:
 	 *
-	 * `guarded`: the endpoints that the handler calls check the token.
-	 *
-	 * `filtered`: the handler checks permissions itself, and omits what the token may not read.
-	 *
-	 * Otherwise, the token needs the given permission on the name that `of` returns, or the response is 403. If `of`
-	 * returns undefined, for example because nothing with that name exists, no permission is needed.
+	 * - `open`: no permission is needed.
+	 * - `guarded`: the handler calls the datacenter's endpoints, and they check the token.
+	 * - `filtered`: the handler checks permissions itself, and omits what the token may not read.
+	 * - A permission: it is checked before the handler runs, and the response is 403 if the token lacks it. `of` returns
+	 *   the name of the key, service or node to check it for. If `of` returns undefined, for example because that object
+	 *   does not exist, no permission is needed.
 	 */
 	readonly permission:
 		| "open"
@@ -63,8 +67,8 @@ interface OperationBase {
 	readonly asks?: readonly MethodName[];
 	readonly handle: (request: ApiRequest, context: Context) => Reply | Promise<Reply>;
 	/**
-	 * Decodes a JSON body. The OpenAPI document shows what it accepts, and large bodies are parsed before the handler
-	 * runs.
+	 * The decoder of the request's JSON body, if it has one. The OpenAPI document derives the body's schema from it. If
+	 * it is set, large bodies are parsed in time slices before the handler runs.
 	 */
 	readonly body?: Decoder<unknown> | undefined;
 }
@@ -79,7 +83,10 @@ export interface ApiRequest {
 	readonly headers: IncomingHttpHeaders;
 	/** Empty if the request has no body, or if the route streams it. */
 	readonly body: Uint8Array;
-	/** Present if the operation has a JSON body that is too large to parse without pausing. `jsonBody` uses it. */
+	/**
+	 * The parsed JSON body, if it was too large for the handler to parse without blocking the event loop. Read it through
+	 * `jsonBody`.
+	 */
 	readonly parsedBody?: ParsedBody | undefined;
 	/** The body as it arrives, for routes that stream it. */
 	readonly bodyStream: AsyncIterable<Uint8Array>;
@@ -93,22 +100,24 @@ export interface ApiRequest {
 	/** The request's token, or else the agent's default token. Empty for the anonymous token. */
 	readonly token: string;
 	/**
-	 * The token that the client itself sent. Registrations use this, so that those without a token follow the agent's
-	 * default token when it changes.
+	 * The token that the client sent, without falling back to the agent's default token. Registrations store this one, so
+	 * that a registration without a token keeps following the default token when that changes.
 	 */
 	readonly ownToken: string;
 	/** The token's permissions. Only available to operations whose permission is neither `open` nor `guarded`. */
 	readonly caller: TokenPermissions;
 	/**
-	 * Looks up the token's permissions again and repeats the operation's permission check. Handlers call it after a wait,
-	 * before they send anything. Fails like the first check.
+	 * Looks up the token's permissions again and repeats the operation's permission check, failing with the same errors.
+	 * Handlers call it after a wait and before they send anything, because the token may have been revoked in the
+	 * meantime.
 	 */
 	readonly checkAgain: () => Promise<void>;
+	/** Shorthand for `caller.permissions`. */
 	readonly authorizer: Authorizer;
 	/** The configured limits for reads. */
 	readonly readLimits: ReadLimits;
-	/** See `Exchange.notes`. */
-	readonly notes?: WatchSet | undefined;
+	/** Collects the parts of the state that the response depends on. Set only if the response may be cached. */
+	readonly watchSet?: WatchSet | undefined;
 	/**
 	 * Returns a signal that is aborted when the client disconnects or the server closes. The signal is created on first
 	 * use.
@@ -135,6 +144,7 @@ export interface Context {
 	readonly endpoints: GuardedEndpoints;
 	readonly local: LocalAgent;
 	readonly pool: MemberPool | undefined;
+	/** Returns the body of `GET /v1/agent/self`. */
 	readonly self: HttpServerOptions["self"];
 	readonly reload: HttpServerOptions["reload"];
 	readonly cluster: HttpServerOptions["cluster"];
@@ -143,7 +153,7 @@ export interface Context {
 	readonly cachedRequests: BoundedMap<string, true>;
 	/** Rate-limits each client's failed logins. */
 	readonly logins: ClientRates;
-	/** The programs that use this agent. Absent with `-compat`. */
+	/** Records the programs that depend on this agent's data. Absent with `-compat`. */
 	readonly consumers: ConsumerLog | undefined;
 	readonly logger: Logger;
 	readonly clock: HttpServerOptions["clock"];

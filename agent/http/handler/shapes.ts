@@ -3,12 +3,15 @@ import { type Encodable, encodeJson } from "../../../lib/json/index.ts";
 import type { CheckRecord, InstanceRecord, ServiceRecord } from "../../endpoints/index.ts";
 import { checkJson, type RecordJson, type Struct, serviceJson } from "../../structs/index.ts";
 
-/** Returns a service as it appears in transactions and executed queries: `Tags` is null if none were given. */
+/**
+ * Returns a service as it appears in transactions and in the results of prepared queries. Unlike elsewhere, `Tags` is
+ * null if the service was registered without tags.
+ */
 export function bareServiceJson(service: ServiceRecord): Struct {
 	return { ...serviceJson.shape(service), Tags: service.tags };
 }
 
-/** Like `bareServiceJson`, for a check. */
+/** Returns a check as it appears in transactions and prepared queries, where `ServiceTags` can be null too. */
 export function bareCheckJson(check: CheckRecord): Struct {
 	return { ...checkJson.shape(check), ServiceTags: check.serviceTags };
 }
@@ -36,12 +39,15 @@ export function checkKey({ node, checkId }: CheckRecord): string {
 	return `${node}\t${checkId}`;
 }
 
-/** Returns an encoder for list elements that are records. */
+/**
+ * Returns an encoder for `jsonList` that encodes state records. Compact output takes the record type's faster `text`
+ * path.
+ */
 export function recordEncoder<Item>({ shape, text }: RecordJson<Item>): (item: Item, pretty: boolean) => string {
 	return (item, pretty) => (pretty ? encodeJson(shape(item), true, 1) : text(item));
 }
 
-/** Returns an encoder for list elements of this shape. */
+/** Returns an encoder for `jsonList` that converts each item with `shape` and encodes the result. */
 export function elementEncoder<Item>(shape: (item: Item) => Encodable): (item: Item, pretty: boolean) => string {
 	return (item, pretty) => encodeJson(shape(item), pretty, 1);
 }

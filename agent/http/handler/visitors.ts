@@ -6,14 +6,17 @@ import { anonymousToken } from "../../security/policy/index.ts";
 import type { HttpServerOptions } from "./options.ts";
 import { plainText, type Reply } from "./reply.ts";
 
-// A visitor is a client that reaches the agent through the web UI's route on the balancer. The balancer connects from
-// loopback, so that route marks its requests with a header. Any client can send this header, so it must only ever
-// reduce permissions.
+// A visitor is a client that reaches the agent from outside, through the balancer's route for the web UI. The balancer
+// connects from loopback, so such requests would look local; the route therefore marks them with a header. Any client
+// can send this header, so it must only ever reduce permissions.
 
 const needsToken = plainText(403, "Permission denied: requests through the web UI's route require a token");
 const needsAcls = plainText(403, "Permission denied: the web UI's route requires an agent with access control enabled");
 
-/** Returns the visitor's address, which is never a loopback address, or undefined if the request is not marked. */
+/**
+ * Returns the visitor's IP address, or undefined if the request is not from a visitor. An invalid or loopback address
+ * is replaced with `0.0.0.0`, so that a visitor is never treated as local.
+ */
 export function visitorAddress(headers: IncomingHttpHeaders): string | undefined {
 	if (headers[outsideHeader] === undefined) return undefined;
 	const address = String(headers["x-real-ip"]).replace(/^::ffff:/, "");
@@ -21,11 +24,13 @@ export function visitorAddress(headers: IncomingHttpHeaders): string | undefined
 }
 
 /**
- * Returns the rejection for a visitor without a token, because the default and anonymous tokens are meant for this
- * machine only. Fails with `ACL_NOT_FOUND`.
+ * Returns a 403 reply unless ACLs are enabled and the visitor has sent a token other than the anonymous one. The
+ * default and anonymous tokens are meant for local clients only. Fails with `ACL_NOT_FOUND` for an unknown token.
  */
 export async function checkVisitor(ownToken: string, { permissions }: HttpServerOptions): Promise<Reply | undefined> {
 	if (permissions === undefined) return needsAcls;
 	if (ownToken === "") return needsToken;
-	return (await permissions.permissionsOf(ownToken)).accessorId === anonymousToken.accessorId ? needsToken : undefined;
+
+	const { accessorId } = await permissions.permissionsOf(ownToken);
+	return accessorId === anonymousToken.accessorId ? needsToken : undefined;
 }

@@ -1,9 +1,12 @@
 import type { EncodedBody, SentResponse } from "../wire/encode-body.ts";
 
 /**
- * Returns the joined bytes of a response that has already been sent with the same head. Within one second, the head is
- * identical for all clients that send the same request. The bytes are only joined on the third use within a second,
- * because most responses are requested just once.
+ * Returns the head and body of a frequently sent response as one buffer, which can be written without encoding it
+ * again. Returns undefined if the caller should write them separately.
+ *
+ * `lastSent` records how the response was last sent, and is updated here. `end` is the end of the head and contains the
+ * date, so the buffer is valid for one second. It is built only on the third use within that second, because most
+ * responses are requested just once.
  */
 export function cachedBytes(
 	{ content, isAscii }: EncodedBody,
@@ -13,8 +16,8 @@ export function cachedBytes(
 	if (Array.isArray(content)) return undefined;
 
 	if (sent.end !== end || sent.head !== head) {
-		// Only keep the head from the second use on: a new head is a rope of many strings, which the garbage collector
-		// would have to copy.
+		// On the first use within a second, store only `end`; store `head` from the second use on. V8 represents a newly
+		// built head as a tree of many small strings, which the garbage collector would have to copy if it were kept.
 		sent.head = sent.end === end ? head : "";
 		sent.end = end;
 		sent.bytes = undefined;

@@ -1,8 +1,8 @@
 import type { Writable } from "node:stream";
 
 /**
- * Maximum number of held sockets. This limits how long the first response waits, and how long it takes to flush them
- * all.
+ * Maximum number of sockets whose writes are held back at the same time. This limits how long the first response waits,
+ * and how long it takes to flush them all.
  */
 const heldMax = 32;
 
@@ -11,11 +11,13 @@ let isScheduled = false;
 let lastSocket: Writable | undefined;
 
 /**
- * Holds back writes to a socket until all requests that arrived together have been handled. This keeps the CPU caches
- * warm, first with our code and then with the kernel's.
+ * Holds back (corks) writes to a socket until all requests that arrived in this turn of the event loop have been
+ * handled. Handling all requests first and then making all system calls is faster than alternating between the two,
+ * because the CPU caches stay warm.
  */
 export function holdWrites(socket: Writable): void {
-	// If there is only one client, holding its writes would just add latency.
+	// Two writes in a row to the same socket suggest that there is only one client, so holding them would just add
+	// latency.
 	if (socket === lastSocket) return;
 	lastSocket = socket;
 

@@ -6,7 +6,9 @@
 const vital =
 	/^(?:PUT \/v1\/session\/renew\/|PUT \/v1\/agent\/check\/(?:pass|warn|fail|update)\/|PUT \/v1\/kv\/[^ ]*[?&]release=|GET \/v1\/kv\/[^ ]*[?&]consistent\b)/;
 
-/** Returns whether the request that begins with this text should be exempt from overload rejection. */
+/**
+ * Returns whether a request is exempt from rejection under overload. `requestStart` must begin with its method and URL.
+ */
 export function isVital(beginning: string): boolean {
 	return vital.test(beginning);
 }

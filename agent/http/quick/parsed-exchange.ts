@@ -5,7 +5,10 @@ import type { Exchange } from "../wire/exchange.ts";
 import type { ReadBody } from "../wire/read-body.ts";
 import type { QuickRequest } from "./quick-request.ts";
 
-/** An exchange whose request was read in full before it is handled. */
+/**
+ * The base class for exchanges (a request and the means to respond to it) whose request has been parsed completely in
+ * advance, including its body.
+ */
 export abstract class ParsedExchange implements Exchange {
 	protected readonly request: QuickRequest;
 	#onGone: (() => void) | undefined;
@@ -45,8 +48,8 @@ export abstract class ParsedExchange implements Exchange {
 		this.#onGone = listener;
 	}
 
-	/** Called when the client has disconnected. */
-	gone(): void {
+	/** Records that the client has disconnected, and calls the `onGone` listener. */
+	markGone(): void {
 		this.isGone = true;
 		this.#onGone?.();
 	}
@@ -56,7 +59,10 @@ export abstract class ParsedExchange implements Exchange {
 	}
 }
 
-/** Returns the status line and headers of a response. `QuickDependencies.headEnd` supplies the remaining lines. */
+/**
+ * Returns the status line and headers of a response. `headers` alternates names and values. The head is not complete
+ * yet: the connection appends `Date`, the keep-alive headers and the empty line.
+ */
 export function formatHead(status: number, headers: readonly string[]): string {
 	let head = `HTTP/1.1 ${status} ${STATUS_CODES[status] ?? ""}\r\n`;
 	for (let at = 0; at < headers.length; at += 2) {

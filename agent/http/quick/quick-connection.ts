@@ -19,22 +19,31 @@ import {
 /** Maximum amount of data to buffer while a request is being handled. Beyond this, reading is paused. */
 const pendingBytesMax = 64 * 1024;
 
-/** Responses to longer requests are never cached. */
+/** Maximum size of a request whose response can be cached. The request's text is the cache key. */
 const cacheableRequestBytesMax = 4 * 1024;
 /** The first byte of a GET request. */
 const letterG = 0x47;
-/** Number of leading bytes that are examined to decide whether a request is vital. */
+/**
+ * Number of leading bytes that are examined to decide whether a request is vital, that is, exempt from rejection under
+ * overload.
+ */
 const vitalPrefixLength = 1_024;
 
 /** The functions that the server provides to a connection. */
 export interface QuickDependencies {
-	/** Handles the request, or returns false if quick connections do not support it. */
+	/**
+	 * Handles the request and returns true, or returns false if node:http must handle it. Calls `destroy` to close the
+	 * connection if the request fails without a response.
+	 */
 	readonly take: (request: QuickRequest, exchange: QuickExchange, destroy: () => void) => boolean;
 	/** Replays the cached response to a raw request, and returns whether there was one. Absent if there is no cache. */
 	readonly repeat?: ((rawRequest: string, connection: QuickConnection) => boolean) | undefined;
-	/** Schedules requests. Without it, they run immediately. */
+	/** Decides when requests run if the agent is busy. Without it, they always run immediately. */
 	readonly queue?: FairQueue | undefined;
-	/** Calls back after a cooldown, when a connection whose request was rejected may send its next one. */
+	/**
+	 * Calls `callback` after a cooldown. A connection whose request was rejected waits this long before its next request
+	 * is read.
+	 */
 	readonly rest: (callback: () => void) => void;
 	/**
 	 * Hands the connection over to node:http permanently. The socket is paused, and the bytes read so far have been
@@ -46,35 +55,43 @@ export interface QuickDependencies {
 	 * empty line.
 	 */
 	readonly headEnd: () => string;
+	/** Called when the connection has closed. */
 	readonly gone: (connection: QuickConnection) => void;
 }
 
 /**
  * A keep-alive connection that serves common requests without node:http or Fastify, which halves the cost of a small
- * read. The first unusual request moves the connection to node:http permanently. Requests are handled one at a time,
- * and a client must read each response before it is sent another.
+ * read. At the first request that it cannot handle, it hands the socket over to node:http permanently.
+ *
+ * Requests are handled one at a time. The next request is not handled until the client has read the previous response.
+ * When the agent is busy, the connection itself waits in the queue on behalf of its next request, so it implements
+ * `QueuedRequest`.
  */
 export class QuickConnection implements QueuedRequest {
 	readonly #socket: Socket;
 	readonly #deps: QuickDependencies;
+	/** The headers of the previous request. They are reused if the next request has the same header lines. */
 	#head: QuickHead | undefined;
+	/** The request that is being handled. */
 	#exchange: QuickExchange | undefined;
 	/** Present while an event stream is being sent. */
 	#onStreamDrain: (() => void) | undefined;
+	/** Data that has been received but not handled yet. */
 	#pending: Buffer | undefined;
-	/** See `QueuedRequest`. */
+	/** These three fields belong to `QueuedRequest`, and describe the request that is waiting in the queue. */
 	sizeBytes = 0;
 	isVital = false;
 	ranMs = Number.NEGATIVE_INFINITY;
+
 	/** Whether the next request is waiting in the queue, or for the cooldown after a rejection. */
 	#isWaiting = false;
 	/** Whether a large response is still being written. */
 	#isSending = false;
 	/** Whether the client closed its side while a large response was being written. */
 	#isEnding = false;
-	/** Number of timeout checks since data was last received or sent. The server increments it. */
+	/** Number of the server's periodic timeout checks since data was last received or sent. The server increments it. */
 	idleChecks = 0;
-	/** Whether this connection has received at least one request. */
+	/** Whether this connection has received at least one request. This determines which timeout applies. */
 	isUsed = false;
 
 	constructor(socket: Socket, deps: QuickDependencies) {
@@ -130,7 +147,7 @@ export class QuickConnection implements QueuedRequest {
 		this.#socket.destroySoon();
 	}
 
-	/** Sends a response. `head` excludes the lines that `headEnd` adds. */
+	/** Sends a response. `head` is the status line and headers, without the final lines that `deps.headEnd` provides. */
 	write(head: string, body: EncodedBody | undefined): void {
 		const socket = this.#socket;
 		this.#exchange = undefined;
@@ -143,24 +160,29 @@ export class QuickConnection implements QueuedRequest {
 			return;
 		}
 
-		const cached = body?.sent === undefined ? undefined : cachedBytes(body, body.sent, { head, end });
-		const fullHead = cached === undefined ? head + end : "";
+		const joined = body?.sent === undefined ? undefined : cachedBytes(body, body.sent, { head, end });
+		const fullHead = joined === undefined ? head + end : "";
+
+		// Each branch writes the whole response in a single system call.
 		holdWrites(socket);
-		if (cached !== undefined) socket.write(cached);
+		if (joined !== undefined) socket.write(joined);
 		else if (body === undefined) socket.write(fullHead, "latin1");
-		else if (typeof body.content !== "string") {
+		else if (typeof body.content === "string") socket.write(fullHead + body.content, body.isAscii ? "latin1" : "utf8");
+		else {
 			socket.cork();
 			socket.write(fullHead, "latin1");
 			for (const piece of contentPieces(body.content)) socket.write(piece);
 			socket.uncork();
-		} else socket.write(fullHead + body.content, body.isAscii ? "latin1" : "utf8");
+		}
 
 		this.#afterResponse();
 	}
 
+	/** Writes a large response over several turns of the event loop. */
 	#writeLarge(head: string, end: string, body: EncodedBody): void {
 		const socket = this.#socket;
-		// Cached and shared responses have not been through this check yet.
+		// `send` checks the memory limit for new responses, but cached and shared ones bypass it, so check it here too.
+		// Passing PUT selects status 503, which is what `send` returns in this case.
 		if (!hasRoomFor(body)) {
 			const { status, headers } = overloadHead("PUT");
 			socket.write(formatHead(status, headers) + end + overloadText, "latin1");
@@ -181,6 +203,7 @@ export class QuickConnection implements QueuedRequest {
 		this.#onStreamDrain = onDrain;
 		if (!this.#socket.writable) return;
 		this.#socket.setKeepAlive(true, keepAliveMs);
+		// Remove the empty line from the end of the head, in order to add one more header.
 		this.#socket.write(`${head}${this.#deps.headEnd().slice(0, -2)}Transfer-Encoding: chunked\r\n\r\n`, "latin1");
 	}
 
@@ -196,6 +219,7 @@ export class QuickConnection implements QueuedRequest {
 		this.#afterResponse();
 	}
 
+	/** Closes our side if the client has closed its side, and continues with the next request if one has arrived. */
 	#afterResponse(): void {
 		if (this.#isEnding) this.#socket.end();
 		if (this.#pending !== undefined) this.#readPending();
@@ -207,7 +231,10 @@ export class QuickConnection implements QueuedRequest {
 		else this.#read(chunk);
 	};
 
-	/** The client closed its side, so drop the request in progress and close our side too. */
+	/**
+	 * Called when the client has closed its side. Drops the request in progress and closes our side too, but lets a large
+	 * response finish first.
+	 */
 	readonly #onEnd = (): void => {
 		this.#dropRequest();
 		if (this.#isSending) this.#isEnding = true;
@@ -231,7 +258,7 @@ export class QuickConnection implements QueuedRequest {
 
 	#dropRequest(): void {
 		this.#onStreamDrain = undefined;
-		this.#exchange?.gone();
+		this.#exchange?.markGone();
 	}
 
 	#buffer(chunk: Buffer): void {
@@ -244,6 +271,9 @@ export class QuickConnection implements QueuedRequest {
 		if (pending !== undefined) this.#read(pending);
 	}
 
+	/**
+	 * Removes and returns the pending data, or returns undefined if there is none or the connection is not ready for it.
+	 */
 	#takePending(): Buffer | undefined {
 		const pending = this.#pending;
 		if (pending === undefined || this.isBusy || !this.#socket.writable) return undefined;
@@ -252,18 +282,19 @@ export class QuickConnection implements QueuedRequest {
 		return pending;
 	}
 
+	/** The address by which the queue groups requests, so that each client gets a fair share. */
 	get client(): string {
 		return this.remoteAddress;
 	}
 
-	/** Handles the request that was waiting in the queue. */
+	/** Called by the queue when the waiting request may run. */
 	run(): void {
 		this.#isWaiting = false;
 		const pending = this.#takePending();
 		if (pending !== undefined) this.#handle(pending);
 	}
 
-	/** Rejects the request that was queued, because the agent is overloaded. */
+	/** Called by the queue to reject the waiting request, because the agent is overloaded. */
 	refuse(): void {
 		this.#isWaiting = false;
 		const pending = this.#takePending();
@@ -272,6 +303,7 @@ export class QuickConnection implements QueuedRequest {
 		const request = parseQuickRequest(pending, this.#head);
 		const isGet = pending[0] === letterG;
 		const { status, headers } = overloadHead(request?.method ?? (isGet ? "GET" : "PUT"));
+		// The end of an unparsed request is unknown, so the connection cannot be used for another one.
 		if (request === undefined) {
 			this.closeWith(`${formatHead(status, headers)}Connection: close\r\n\r\n${overloadText}`);
 			return;
@@ -305,6 +337,9 @@ export class QuickConnection implements QueuedRequest {
 		queue.enter(this);
 	}
 
+	/**
+	 * Serves the first request in `received`: from the cache, through `deps.tryHandle`, or by handing over to node:http.
+	 */
 	#handle(received: Buffer): void {
 		const mayBeCached = received[0] === letterG && received.length <= cacheableRequestBytesMax;
 		const rawRequest = mayBeCached ? received.toString("latin1") : undefined;
@@ -313,6 +348,7 @@ export class QuickConnection implements QueuedRequest {
 			return;
 		}
 
+		// A request may have failed to parse only because its URL contains raw UTF-8, so escape that and try again.
 		let chunk = received;
 		let request = parseQuickRequest(chunk, this.#head, rawRequest);
 		if (request === undefined) {
@@ -329,6 +365,7 @@ export class QuickConnection implements QueuedRequest {
 			return;
 		}
 
+		// The raw text can serve as a cache key only if it is exactly this one request.
 		const isOnlyRequest = request.sizeBytes === received.length && !wasEscaped;
 		const exchange = new QuickExchange(request, this, isOnlyRequest ? rawRequest : undefined);
 		this.#exchange = exchange;
@@ -340,13 +377,15 @@ export class QuickConnection implements QueuedRequest {
 			return;
 		}
 
+		// No quick route matches, so node:http must handle the request. `chunk` includes the pending data.
 		this.#exchange = undefined;
 		this.#pending = undefined;
-		// The next URL may need escaping too, and node:http could not parse it unescaped, so make this request the last
-		// one.
+		// If this URL needed escaping, the client's next one probably does too, and node:http would reject it. Closing the
+		// connection after this request makes the next one arrive on a new quick connection, which escapes it.
 		this.#handOver(wasEscaped ? asLastRequest(chunk) : chunk);
 	}
 
+	/** Passes the socket to node:http, which reads `chunk` again as if it had just arrived. */
 	#handOver(chunk: Buffer): void {
 		const socket = this.#socket;
 		socket.off("data", this.#onData);
@@ -364,7 +403,7 @@ export class QuickConnection implements QueuedRequest {
 /** A response that will be cached once it is ready. */
 interface PendingCacheEntry {
 	/** Collects what the response depends on. */
-	readonly notes: WatchSet;
+	readonly watchSet: WatchSet;
 	/** Caches the response. */
 	readonly store: (head: string, body: EncodedBody | undefined) => void;
 }
@@ -372,7 +411,10 @@ interface PendingCacheEntry {
 /** A request on a quick connection. */
 export class QuickExchange extends ParsedExchange {
 	readonly connection: QuickConnection;
-	/** The request exactly as received. Undefined if it was too long, or arrived together with other requests. */
+	/**
+	 * The request exactly as received, for use as a cache key. Undefined if it is not a GET request, is too long, had to
+	 * be escaped, or arrived together with other requests.
+	 */
 	readonly rawRequest: string | undefined;
 	/** Present as long as the response may be cached. */
 	pendingCacheEntry: PendingCacheEntry | undefined;
@@ -385,8 +427,8 @@ export class QuickExchange extends ParsedExchange {
 		this.rawRequest = rawRequest;
 	}
 
-	get notes(): WatchSet | undefined {
-		return this.pendingCacheEntry?.notes;
+	get watchSet(): WatchSet | undefined {
+		return this.pendingCacheEntry?.watchSet;
 	}
 
 	preventCaching(): void {
@@ -413,16 +455,16 @@ export class QuickExchange extends ParsedExchange {
 		this.send(head, body);
 	}
 
-	/** Sends a response whose head is already formatted, except for `headEnd`. */
+	/** Sends a response whose head has already been formatted with `formatHead`. */
 	send(head: string, body: EncodedBody | undefined): void {
 		this.onEnd?.();
 		this.connection.write(head, body);
 	}
 
-	override gone(): void {
+	override markGone(): void {
 		// This can be called twice: when the client closes its side, and when the connection closes.
 		if (this.isGone) return;
-		super.gone();
+		super.markGone();
 		this.onEnd?.();
 	}
 }

@@ -24,10 +24,13 @@ export interface QuickConnections {
 	stop(): void;
 }
 
-/** A connection whose request was rejected is paused for between one and two times this duration. */
+/** The interval of the cooldown timer. A connection whose request was rejected is paused for one to two intervals. */
 const cooldownMs = 500;
 
-/** Returns a function that calls back after the cooldown, using one timer for all callers. */
+/**
+ * Returns a function that calls its callback after the cooldown. All callers share one timer: a callback first waits in
+ * `newer`, moves to `older` at the next tick, and is called at the tick after that.
+ */
 function createCooldown(clock: Clock): QuickDependencies["rest"] {
 	let older: (() => void)[] = [];
 	let newer: (() => void)[] = [];
@@ -51,6 +54,8 @@ export function createQuickConnections(
 	{ clock, limits }: { readonly clock: Clock; readonly limits: QuickLimits },
 ): QuickConnections {
 	const connections = new Set<QuickConnection>();
+
+	// The end of the response head contains the date, so it is rebuilt at most once per second.
 	let headEnd = "";
 	let headEndSecond = 0;
 	const keepAlive = `Connection: keep-alive\r\nKeep-Alive: timeout=${Math.floor(limits.keepAliveTimeoutMs / 1000)}\r\n\r\n`;
@@ -82,6 +87,8 @@ export function createQuickConnections(
 	const toCheckCount = (ms: number) => Math.ceil(ms / checkEveryMs);
 	let timer: Timer = clock.after(checkEveryMs, closeTimedOut);
 
+	// Closes the connections that have been silent for too long. Silence is measured in checks, so that connections need
+	// no timers.
 	function closeTimedOut(): void {
 		for (const connection of connections) {
 			if (connection.awaitsEvent) continue;

@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders } from "node:http";
 import { outsideHeader } from "../../../lib/routes/web-ui.ts";
 import { isPlainPath } from "../handler/paths.ts";
 
-/** A complete request that has nothing unusual about it. */
+/** A complete HTTP request in a common form, which a quick connection can handle without node:http. */
 export interface QuickRequest {
 	readonly method: string;
 	/** Path and query exactly as received. */
@@ -19,8 +19,8 @@ export interface QuickRequest {
 }
 
 /**
- * The raw header lines and their parsed form. A client sends the same lines again and again, so the result can be
- * reused.
+ * The raw header lines and their parsed form. A client usually sends the same lines with every request, so the
+ * connection reuses this object.
  */
 export interface QuickHead {
 	readonly lines: string;
@@ -28,11 +28,15 @@ export interface QuickHead {
 	readonly contentLength: number | undefined;
 }
 
-/** Maximum combined size of the request line and headers. Longer requests count as unusual. */
+/** Maximum combined size of the request line and headers. Longer requests are left to node:http. */
 const headBytesMax = 16 * 1024;
 
 const noBody = new Uint8Array();
 
+/**
+ * Captures the method, the path and the query. The query may contain any printable ASCII character except space and
+ * `#`.
+ */
 const requestLine = /^(GET|PUT|DELETE) (\/v1\/[^\s?#]*)(?:\?([!-"$-~]*))? HTTP\/1\.1$/;
 const headerLine = /^([A-Za-z][A-Za-z0-9-]*):([\t -~]*)$/;
 
@@ -46,14 +50,15 @@ const unusualHeaders = new Set([
 	"trailer",
 	"transfer-encoding",
 	"upgrade",
-	// Visitors from outside must not receive responses that were cached for or shared with local programs.
+	// Marks requests that came from outside through the balancer. They must not receive responses that were cached for
+	// local programs or shared with them.
 	outsideHeader,
 ]);
 
 /**
- * Parses the request at the start of `chunk`. Returns undefined if it is incomplete or at all ambiguous; node:http then
- * reads it from the first byte. `previous` is the head of the previous request on this connection. `text` is the start
- * of `chunk` as a string.
+ * Parses the request at the start of `chunk`. Returns undefined if it is incomplete, uncommon or in any way ambiguous;
+ * node:http then reads it from the first byte. `previous` is the head of the previous request on this connection. A
+ * caller that has already converted `chunk` to a string can pass that as `text`.
  */
 export function parseQuickRequest(
 	chunk: Buffer,
@@ -93,7 +98,7 @@ export function parseQuickRequest(
 
 /** Matches a request line that may contain bytes that should have been percent-encoded. */
 const rawLine = /^([A-Z]{1,16} [!-~\x80-\xff]+ HTTP\/1\.[01])\r\n/;
-/** Shells and older programs send `?note=läuft` unencoded. */
+/** Matches bytes that are not ASCII. Shells and older programs send them unencoded, as in `?note=läuft`. */
 const unencoded = /[\x80-\xff]/;
 
 /**
@@ -113,7 +118,7 @@ export function asLastRequest(chunk: Buffer): Buffer {
 	return Buffer.concat([chunk.subarray(0, lineEnd), Buffer.from("Connection: close\r\n"), chunk.subarray(lineEnd)]);
 }
 
-/** Parses header lines. Returns undefined if one of them is unusual. */
+/** Parses header lines. Returns undefined if the request should be left to node:http because of one of them. */
 export function parseHead(lines: string): QuickHead | undefined {
 	const headers = Object.create(null) as Record<string, string>;
 	for (const line of lines.split("\r\n")) {
@@ -131,7 +136,7 @@ export function parseHead(lines: string): QuickHead | undefined {
 	const { host, "content-length": length } = headers;
 	if (host === undefined || (length !== undefined && !/^\d{1,9}$/.test(length))) return undefined;
 
-	// The endpoint determines the body's type, not the client.
+	// Ignore the content type that the client claims, because each endpoint decides how to read its body.
 	delete headers["content-type"];
 	return { lines, headers, contentLength: length === undefined ? undefined : Number(length) };
 }

@@ -40,7 +40,8 @@ export function isQuickStream({ method, search }: Pick<QuickRequest, "method" | 
 }
 
 /**
- * Matches a query with `stream`, or with percent escapes where the cache reads it without decoding: in a name, in
- * `index` or in `wait`.
+ * Matches the query strings that quick connections leave to node:http, unless `isQuickStream` accepts them. These are
+ * queries with `stream`, and those with a percent escape in a place that the cache reads without decoding: in a
+ * parameter name, or in the value of `index` or `wait`.
  */
 const unusualQuery = /(?:^|&)(?:stream(?:[=&]|$)|[^=&%]*%|(?:index|wait)=[^&%]*%)/;

@@ -9,8 +9,8 @@ import { drainReason } from "./drain-reason.ts";
 import { requireFamily } from "./families.ts";
 
 /**
- * `/v1/disco/agents/NODE/...` (disco only): makes the agent on that node perform the same action as its own
- * `/v1/agent/...` endpoint. The paths are `maintenance`, `service/maintenance/ID`, `service/drain/ID` and
+ * `/v1/disco/agents/NODE/ACTION` (disco only) makes the agent on another node act as if its `/v1/agent/ACTION` endpoint
+ * had been called. The actions are `maintenance`, `service/maintenance/ID`, `service/drain/ID` and
  * `service/deregister/ID`.
  */
 export const agentsRoutes: readonly Route[] = [
@@ -42,6 +42,7 @@ function parseAction(request: ApiRequest, context: Context): { readonly node: st
 		const enable = parseEnableParam(request);
 		return { kind: "maintenance", serviceId, enable, reason: request.query.first("reason") ?? "" };
 	};
+	// An empty service ID selects maintenance mode for the whole node.
 	if (path === "maintenance") return { node, action: maintenance("") };
 
 	const [, kind = "", serviceId = ""] = /^service\/(maintenance|drain|deregister)\/(.*)$/s.exec(path) ?? [];
@@ -54,5 +55,6 @@ function parseAction(request: ApiRequest, context: Context): { readonly node: st
 
 	if (kind === "maintenance") return { node, action: maintenance(serviceId) };
 	if (kind === "deregister") return { node, action: { kind, serviceId, enable: false, reason: "" } };
+	// Draining is maintenance mode with a reason that contains the deadline.
 	return { node, action: { kind: "maintenance", serviceId, enable: true, reason: drainReason(request, context) } };
 }

@@ -24,7 +24,7 @@ import { cacheHeaders, catalogHeaders } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Operation, Route } from "../handler/route.ts";
 import { instanceKey, recordEncoder } from "../handler/shapes.ts";
 
-/** `/v1/catalog/...` */
+/** `/v1/catalog/...` reads and writes the nodes and services of the datacenter's catalog. */
 export const catalogRoutes: readonly Route[] = [
 	{
 		path: "/v1/catalog/register",
@@ -58,31 +58,37 @@ export const catalogRoutes: readonly Route[] = [
 		path: "/v1/catalog/nodes",
 		about: { GET: { summary: "List nodes", query: ["catalog"] } },
 		isQuick: true,
-		methods: { GET: guardedRead(["catalog.nodes", "coordinate.sortNear"], nodes) },
+		methods: { GET: guardedRead(["catalog.nodes", "coordinate.sortNear"], listNodes) },
 	},
 	{
 		path: "/v1/catalog/services",
 		about: { GET: { summary: "List service names with their tags", query: ["catalog"] } },
 		isQuick: true,
-		methods: { GET: guardedRead(["catalog.services", "catalog.service"], services) },
+		methods: { GET: guardedRead(["catalog.services", "catalog.service"], listServices) },
 	},
 	{
 		path: "/v1/catalog/service/",
 		about: { GET: { summary: "List the instances of a service", item: "service", query: ["catalog", "tag"] } },
 		isQuick: true,
-		methods: { GET: guardedRead(["catalog.service", "coordinate.sortNear"], service) },
+		methods: { GET: guardedRead(["catalog.service", "coordinate.sortNear"], listInstances) },
 	},
 	{
 		path: "/v1/catalog/node/",
-		about: { GET: { summary: "Read a node with its services by ID", item: "node", query: ["blocking", "filter"] } },
+		about: {
+			GET: {
+				summary: "Read a node with its services, keyed by service ID",
+				item: "node",
+				query: ["blocking", "filter"],
+			},
+		},
 		isQuick: true,
-		methods: { GET: guardedRead(["catalog.node"], node) },
+		methods: { GET: guardedRead(["catalog.node"], readNodeWithServiceMap) },
 	},
 	{
 		path: "/v1/catalog/node-services/",
 		about: { GET: { summary: "Read a node with a list of its services", item: "node", query: ["blocking", "filter"] } },
 		isQuick: true,
-		methods: { GET: guardedRead(["catalog.node"], nodeServices) },
+		methods: { GET: guardedRead(["catalog.node"], readNodeWithServiceList) },
 	},
 ];
 
@@ -95,7 +101,8 @@ async function register(request: ApiRequest, context: Context): Promise<Reply> {
 	try {
 		await context.endpoints.catalog.register(registration, { datacenter, token: request.token });
 	} catch (error) {
-		// For an unknown service, the agent's own endpoints return 404, but the catalog returns 500.
+		// `SERVICE_UNKNOWN` would result in 404, but Consul's catalog returns 500 for an unknown service, so change the
+		// code.
 		if (errorCode(error) !== "SERVICE_UNKNOWN") throw error;
 		throw new DiscoError("CATALOG_INVALID", errorMessage(error), { cause: error });
 	}
@@ -112,7 +119,7 @@ async function deregister(request: ApiRequest, context: Context): Promise<Reply>
 const encodeNode = recordEncoder(nodeJson);
 const encodeCatalogService = recordEncoder(catalogServiceJson);
 
-async function nodes(request: ApiRequest, context: Context): Promise<Reply> {
+async function listNodes(request: ApiRequest, context: Context): Promise<Reply> {
 	const read = readOptions(request);
 	const filter = compileFilterParam(request, "node");
 
@@ -128,7 +135,7 @@ async function nodes(request: ApiRequest, context: Context): Promise<Reply> {
 	});
 }
 
-async function services(request: ApiRequest, context: Context): Promise<Reply> {
+async function listServices(request: ApiRequest, context: Context): Promise<Reply> {
 	const read = readOptions(request);
 	const filter = compileFilterParam(request, "catalog-service");
 
@@ -140,16 +147,14 @@ async function services(request: ApiRequest, context: Context): Promise<Reply> {
 	return jsonMembers(visible, encodeServiceTags, { headers, ...sharedIfUnfiltered(visible, result, "services") });
 }
 
-/**
- * Returns the services with at least one instance that passes the filter, along with the tags of those instances. As
- * observed in Consul, the only node field that the filter sees is the name.
- */
+/** Returns the services with at least one instance that passes the filter, along with the tags of those instances. */
 async function filteredServices(
 	services: readonly TaggedService[],
 	filter: Predicate,
 	{ request, read, context }: { request: ApiRequest; read: ReadRequest; context: Context },
 ): Promise<readonly TaggedService[]> {
-	// Newer clients filter on the node's metadata, so only `-compat` hides it.
+	// In Consul 1.14, the only node field that this filter sees is the name. Newer clients filter on the node's metadata,
+	// so that restriction applies only with `-compat`.
 	const shape = context.config.compat ? listedServiceShape : catalogServiceJson.view;
 
 	const visible: TaggedService[] = [];
@@ -172,7 +177,7 @@ function encodeServiceTags([name, tags]: TaggedService, pretty: boolean): string
 	return `${encodeJson(name)}${pretty ? ": " : ":"}${encodeJson(tags, pretty, 1)}`;
 }
 
-async function service(request: ApiRequest, context: Context): Promise<Reply> {
+async function listInstances(request: ApiRequest, context: Context): Promise<Reply> {
 	const read = readOptions(request);
 	if (request.item === "") throw badRequest("Missing service name");
 	const filter = compileFilterParam(request, "catalog-service");
@@ -196,7 +201,7 @@ async function service(request: ApiRequest, context: Context): Promise<Reply> {
 
 type NodeResult = Result<{ readonly node: NodeRecord; readonly services: readonly ServiceRecord[] } | undefined>;
 
-async function node(request: ApiRequest, context: Context): Promise<Reply> {
+async function readNodeWithServiceMap(request: ApiRequest, context: Context): Promise<Reply> {
 	const { result, read, visible } = await readNode(request, context);
 	const headers = catalogHeaders(result, read, request, context, { hasCache: false });
 	if (visible === undefined) return json(null, headers);
@@ -205,7 +210,7 @@ async function node(request: ApiRequest, context: Context): Promise<Reply> {
 	return json({ Node: nodeJson.shape(visible.node), Services: byId }, headers);
 }
 
-async function nodeServices(request: ApiRequest, context: Context): Promise<Reply> {
+async function readNodeWithServiceList(request: ApiRequest, context: Context): Promise<Reply> {
 	const { result, read, visible } = await readNode(request, context);
 	const headers = catalogHeaders(result, read, request, context, { hasCache: false });
 	if (visible === undefined) return json({ Node: null, Services: null }, headers);
@@ -219,6 +224,9 @@ async function nodeServices(request: ApiRequest, context: Context): Promise<Repl
 	);
 }
 
+/**
+ * Reads a node. `visible` is the node with the services that pass `?filter=`, or undefined if the node does not exist.
+ */
 async function readNode(
 	request: ApiRequest,
 	context: Context,
@@ -237,7 +245,10 @@ async function readNode(
 	};
 }
 
-/** Marks an unfiltered response as shared, so that it is encoded only once for all its readers. */
+/**
+ * Returns the `shared` option for `jsonList` if `visible` is the state's result itself, neither filtered nor sorted.
+ * Such a response is the same for all clients, so it is encoded only once.
+ */
 export function sharedIfUnfiltered(
 	visible: unknown,
 	result: Result<object>,

@@ -13,7 +13,10 @@ const secureBody = objectOf({ ManagementToken: text, Authority: text, AuthorityK
 const loginBody = objectOf({ Proof: text });
 const joinBody = objectOf({ Token: text });
 
-/** `/v1/disco/cluster/...` (disco only): migrates an open cluster to a secure one. */
+/**
+ * `/v1/disco/cluster/...` (disco only) migrates a running cluster without TLS and ACLs (an open cluster) to a secure
+ * one, stage by stage.
+ */
 export const clusterStageRoutes: readonly Route[] = [
 	{
 		path: "/v1/disco/cluster/stage",
@@ -47,7 +50,7 @@ export const clusterStageRoutes: readonly Route[] = [
 	{
 		path: "/v1/disco/cluster/login",
 		about: { PUT: { summary: "Exchange a proof of access to this server's data directory for a management token" } },
-		// The proof is the credential.
+		// No token is needed, because the proof in the body authenticates the caller.
 		methods: { PUT: { permission: "open", handle: login, body: loginBody } },
 	},
 ];

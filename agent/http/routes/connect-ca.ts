@@ -12,7 +12,7 @@ import { requireFamily } from "./families.ts";
 
 /** The endpoints of the datacenter's CA: its root certificate, and the certificates that it signs for services. */
 export function connectCaRoutes(): readonly Route[] {
-	const readRoots: Operation = { permission: "guarded", asks: ["authority.roots"], handle: roots };
+	const readRoots: Operation = { permission: "guarded", asks: ["authority.roots"], handle: readCaRoots };
 	const leaves: Leaves = new BoundedMap({ entriesMax: leavesMax });
 
 	return [
@@ -33,7 +33,8 @@ export function connectCaRoutes(): readonly Route[] {
 			},
 			methods: {
 				GET: {
-					// The agent caches certificates, so it must also check the permission itself.
+					// The agent serves certificates from its cache without contacting a server, so it must check the permission
+					// itself.
 					permission: { resource: "service", access: "write", of: ({ item }) => item },
 					asks: ["authority.signService"],
 					handle: (request, context) => leaf(request, context, leaves),
@@ -43,7 +44,7 @@ export function connectCaRoutes(): readonly Route[] {
 	];
 }
 
-async function roots(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
+async function readCaRoots(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	const pem = request.query.first("pem") ?? "";
 	if (!["", "true", "false", "1", "0"].includes(pem)) {
 		throw badRequest("The 'pem' query parameter must be a boolean value");
@@ -89,12 +90,12 @@ function rootsJson({ value }: Result<CaRoots | undefined>): Encodable {
 	return { ActiveRootID: entries[0]?.ID ?? "", TrustDomain: trustDomain, Roots: entries };
 }
 
-/** A certificate that was issued for a service. */
+/** A leaf certificate, which the CA has issued for a service. */
 interface Leaf {
 	readonly body: Encodable;
-	/** From this time on, a request triggers a new certificate. */
+	/** From this time on, the next request causes a new certificate to be issued. */
 	readonly renewAtMs: number;
-	/** Increases with each new certificate. */
+	/** The index for blocking queries. It increases with each new certificate. */
 	readonly index: number;
 }
 
@@ -113,6 +114,7 @@ async function leaf(request: ApiRequest, context: Context, leaves: Leaves): Prom
 
 	const read = readOptions(request);
 	let current = leaves.peek(service);
+	// If the client already has this certificate, block until it is due for renewal.
 	if (current !== undefined && current.index <= read.minIndex) await untilRenewal(current, read, context);
 
 	if (current === undefined || current.renewAtMs <= context.clock.nowMs()) {
@@ -140,6 +142,7 @@ async function issue(
 		index,
 		renewAtMs: (fromMs + toMs) / 2,
 		body: {
+			// Inserts a colon between each pair of hex digits.
 			SerialNumber: certificate.serialNumber.toLowerCase().replace(/(?<=\w)(?=(?:\w\w)+$)/g, ":"),
 			CertPEM: signed.certificate,
 			PrivateKeyPEM: privateKey,
@@ -153,6 +156,7 @@ async function issue(
 	};
 }
 
+/** Resolves when the certificate is due for renewal, the wait time has expired or the request is aborted. */
 function untilRenewal({ renewAtMs }: Leaf, { maxWaitMs, signal }: ReadRequest, { clock }: Context): Promise<void> {
 	return new Promise((resolve) => {
 		const done = () => {

@@ -13,15 +13,17 @@ import { requireFamily } from "./families.ts";
 /** Maximum size of an announcement in bytes. */
 const announcementBytesMax = 256 * 1024;
 
-/** The default and maximum number of changes in a response. */
+/**
+ * The default and maximum number of traces in a response. A trace follows one change until programs have applied it.
+ */
 const tracesDefault = 10;
 const tracesMax = 100;
 
 const subjects = ["service", "node", "key", "prefix"] as const;
 
 /**
- * Lists the programs that depend on a service, node or key, and the tools that announce their state. Only disco has
- * these endpoints.
+ * The endpoints for consumers, which are the programs that depend on a service, node or key, and for disco's tools,
+ * which announce their state to an agent. Only disco has these endpoints.
  */
 export const consumerRoutes: readonly Route[] = [
 	{
@@ -32,7 +34,7 @@ export const consumerRoutes: readonly Route[] = [
 				query: ["dc", "service", "node", "key", "prefix"],
 			},
 		},
-		methods: { GET: { permission: "guarded", asks: ["consumers.list"], handle: consumers } },
+		methods: { GET: { permission: "guarded", asks: ["consumers.list"], handle: listConsumers } },
 	},
 	{
 		path: "/v1/disco/tools",
@@ -59,14 +61,14 @@ export const consumerRoutes: readonly Route[] = [
 ];
 
 /**
- * Returns options for a non-blocking read from the leader. Only the leader has these lists, and they do not support
- * blocking queries.
+ * Returns the options for a non-blocking read from the leader. They are for data that only the leader has, such as the
+ * lists of consumers and tools, which do not support blocking queries.
  */
 export function leaderReadOptions(request: ApiRequest) {
 	return { ...writeOptions(request), consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
 }
 
-async function consumers(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
+async function listConsumers(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	const result = await requireFamily(endpoints, "consumers").list(parseSubject(request), leaderReadOptions(request));
 	return json(result.value as unknown as Encodable, filteredHeader(result));
 }
@@ -80,27 +82,30 @@ async function traces(request: ApiRequest, { endpoints }: Context): Promise<Repl
 	const service = request.query.first("service") ?? "";
 	if (service === "") throw badRequest("Missing service name; specify ?service=NAME");
 
-	const given = request.query.first("limit") ?? String(tracesDefault);
-	const limit = /^\d{1,9}$/.test(given) ? Math.min(Number(given), tracesMax) : 0;
+	const limitText = request.query.first("limit") ?? String(tracesDefault);
+	const limit = /^\d{1,9}$/.test(limitText) ? Math.min(Number(limitText), tracesMax) : 0;
 	if (limit < 1) throw badRequest(`Invalid value for limit; expected a number from 1 to ${tracesMax}`);
 
 	const result = await requireFamily(endpoints, "consumers").traces({ service, limit }, leaderReadOptions(request));
 	return json(result.value as unknown as Encodable, filteredHeader(result));
 }
 
+/** Returns the service, node, key or prefix whose consumers are requested. */
 function parseSubject({ query }: ApiRequest): Use {
-	const given = subjects.flatMap((kind) => {
+	const specified = subjects.flatMap((kind) => {
 		const name = query.first(kind);
 		return name === undefined ? [] : [{ Kind: kind, Name: name }];
 	});
-	const [subject] = given;
+	const [subject] = specified;
 
-	if (subject === undefined || given.length > 1 || (subject.Name === "" && subject.Kind !== "prefix")) {
+	// Only a prefix may be empty, in which case it matches all keys.
+	if (subject === undefined || specified.length > 1 || (subject.Name === "" && subject.Kind !== "prefix")) {
 		throw badRequest("Specify exactly one of ?service=NAME, ?node=NAME, ?key=NAME or ?prefix=TEXT");
 	}
 	return subject;
 }
 
+/** Records a tool's announcement. With `?renew`, extends an earlier announcement instead, so that no body is needed. */
 function announce(request: ApiRequest, { consumers: log, config }: Context): Reply {
 	const { accessorId } = request.caller;
 	const isAnonymous = accessorId === anonymousToken.accessorId;
@@ -115,7 +120,7 @@ function announce(request: ApiRequest, { consumers: log, config }: Context): Rep
 	);
 	if (announcement.Name === "" || announcement.ID === "") throw badRequest("Missing Name or ID");
 
-	// Announcements affect the cluster's status, so read permission is not enough.
+	// Announcements affect the cluster's status, so anonymous clients may not send them if the default policy is `deny`.
 	if (isAnonymous && config.defaultAclPolicy === "deny")
 		return plainText(403, "Permission denied: a tool needs a token to announce itself");
 

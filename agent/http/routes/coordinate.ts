@@ -19,22 +19,25 @@ const updateObject = objectOf({
 	Partition: anything,
 });
 
-/** `/v1/coordinate/...`: network coordinates, whose distances are round-trip times (Vivaldi). */
+/**
+ * `/v1/coordinate/...` reads and writes network coordinates. The distance between the coordinates of two nodes
+ * estimates their round-trip time (the Vivaldi algorithm).
+ */
 export const coordinateRoutes: readonly Route[] = [
 	{
 		path: "/v1/coordinate/datacenters",
 		about: { GET: { summary: "List the network coordinates of servers by datacenter" } },
-		methods: { GET: guarded("coordinate.datacenters", datacenters) },
+		methods: { GET: guarded("coordinate.datacenters", listDatacenters) },
 	},
 	{
 		path: "/v1/coordinate/nodes",
 		about: { GET: { summary: "List the network coordinates of nodes", query: ["blocking", "segment"] } },
-		methods: { GET: guarded("coordinate.nodes", nodes) },
+		methods: { GET: guarded("coordinate.nodes", listNodes) },
 	},
 	{
 		path: "/v1/coordinate/node/",
 		about: { GET: { summary: "Read the network coordinates of a node", item: "node", query: ["blocking", "segment"] } },
-		methods: { GET: guarded("coordinate.node", node) },
+		methods: { GET: guarded("coordinate.node", readNode) },
 	},
 	{
 		path: "/v1/coordinate/update",
@@ -51,7 +54,7 @@ function guarded(method: MethodName, handle: Operation["handle"]): Operation {
  * Returns the coordinates of the servers in all datacenters, as measured in the WAN pool. Datacenters without
  * coordinates are omitted, as in Consul.
  */
-async function datacenters(_request: ApiRequest, { endpoints }: Context): Promise<Reply> {
+async function listDatacenters(_request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	const all = await requireFamily(endpoints, "coordinate").datacenters();
 	return json(
 		all.flatMap(({ datacenter, area, servers }) =>
@@ -62,18 +65,19 @@ async function datacenters(_request: ApiRequest, { endpoints }: Context): Promis
 	);
 }
 
-async function nodes(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
+async function listNodes(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	const result = await requireFamily(endpoints, "coordinate").nodes(readOptions(request));
 	return listReply(request, result);
 }
 
-async function node(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
+async function readNode(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	const options = readOptions(request);
 	const result = await requireFamily(endpoints, "coordinate").node(request.item, options);
 	const reply = listReply(request, result);
 	if (result.value.length > 0) return reply;
 
-	// Consul's 404 has no index, but a stream needs one to wait for changes.
+	// Like Consul, omit the index header from a 404. A stream is the exception, because it needs the index to wait for
+	// changes.
 	return empty(404, request.query.has("stream") ? reply.headers : {});
 }
 

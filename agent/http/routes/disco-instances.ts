@@ -12,9 +12,14 @@ import { requireFamily } from "./families.ts";
 
 /** Maximum number of services in one request. */
 const servicesMax = 64;
-/** Number of services that are read concurrently, because on client agents each read is a request to a server. */
+/**
+ * Number of services that are read concurrently. On a client agent, each read is a request to a server, so reading them
+ * one by one would be slow.
+ */
 const concurrentReads = 16;
-/** Maximum number of instances to encode without checking the clock. */
+/**
+ * Maximum number of instances in one piece of the response. Encoding can yield to the event loop only between pieces.
+ */
 const instancesPerPiece = 32;
 
 /** These routes let programs watch many services with few requests. */
@@ -28,7 +33,7 @@ export const discoInstancesRoutes: readonly Route[] = [
 			},
 		},
 		isQuick: true,
-		methods: { GET: { permission: "guarded", asks: ["health.service"], handle: instances } },
+		methods: { GET: { permission: "guarded", asks: ["health.service"], handle: listInstances } },
 	},
 	{
 		path: "/v1/disco/service-changes",
@@ -38,28 +43,29 @@ export const discoInstancesRoutes: readonly Route[] = [
 				query: ["blocking", "all"],
 			},
 		},
-		methods: { GET: { permission: "guarded", asks: ["internal.serviceChanges"], handle: serviceChanges } },
+		methods: { GET: { permission: "guarded", asks: ["internal.serviceChanges"], handle: listServiceChanges } },
 	},
 ];
 
-async function serviceChanges(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
+async function listServiceChanges(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	const read = readOptions(request);
 	const result = await requireFamily(endpoints, "internal").serviceChanges(
 		request.query.has("all") ? 0 : read.minIndex,
 		read,
 	);
-	if (result.value === undefined) return plainText(404, "The servers cannot list changed services; upgrade them");
+	if (result.value === undefined)
+		return plainText(404, "The servers cannot list changed services; upgrade the servers");
 
 	return json({ ...result.value, Services: result.value.Services.map((each) => ({ ...each })) }, indexHeaders(result));
 }
 
-async function instances(request: ApiRequest, { endpoints, clock }: Context): Promise<Reply> {
+async function listInstances(request: ApiRequest, { endpoints, clock }: Context): Promise<Reply> {
 	const names = request.query.all("service");
 	if (names.length === 0 || names.includes("")) throw badRequest("Missing service name; specify ?service=NAME");
 	if (names.length > servicesMax)
 		throw badRequest(`Too many services: at most ${servicesMax} are allowed (got ${names.length})`);
 
-	// The parameters of blocking queries and filters have no effect here.
+	// This endpoint neither blocks nor filters, so discard those options.
 	const { filter: _, ...read } = readOptions(request);
 	const options = { ...read, minIndex: 0, passing: parsePassingParam(request) };
 
@@ -76,19 +82,22 @@ async function instances(request: ApiRequest, { endpoints, clock }: Context): Pr
 		await pauseIfDue();
 	}
 
+	const filteredResult = results.find(({ filteredByAcls }) => filteredByAcls === true);
+	const lastContactMsMax = Math.max(...results.map(({ lastContactMs }) => lastContactMs));
 	return jsonList(pieces, encodePiece, {
 		headers: {
-			...filteredHeader(results.find(({ filteredByAcls }) => filteredByAcls === true) ?? {}),
+			...filteredHeader(filteredResult ?? {}),
 			"X-Consul-Knownleader": String(results.every(({ knownLeader }) => knownLeader)),
-			"X-Consul-Lastcontact": String(Math.round(Math.max(...results.map(({ lastContactMs }) => lastContactMs)))),
+			"X-Consul-Lastcontact": String(Math.round(lastContactMsMax)),
 			"X-Consul-Effective-Consistency": read.effective,
 		},
 	});
 }
 
 /**
- * Some of a service's instances, with the JSON that surrounds them. Joined with commas, the pieces form one list of all
- * services.
+ * A run of one service's instances, with the JSON text before and after it. The first piece of a service opens its
+ * object (`{"Service":...,"Instances":[`), and the last one closes it (`]}`). Joining all pieces with commas yields the
+ * list of services.
  */
 interface Piece {
 	readonly before: string;
@@ -116,7 +125,9 @@ function splitIntoPieces(
 	return pieces;
 }
 
-/** Ignores `pretty`: each piece then starts on its own line, but its content is not indented. */
+/**
+ * Encodes a piece as compact JSON. With `?pretty`, each piece starts on a new line, but its content is not indented.
+ */
 function encodePiece({ before, instances, after }: Piece): string {
 	return before + encodeInstances(instances) + after;
 }
@@ -124,8 +135,8 @@ function encodePiece({ before, instances, after }: Piece): string {
 const encodedInstances = new WeakMap<readonly InstanceRecord[], string>();
 
 /**
- * Returns the JSON of these instances. It is cached, because the state returns the same list as long as nothing has
- * changed.
+ * Returns the JSON of these instances, separated by commas. The text is cached per array, because the state returns the
+ * same array as long as the service has not changed.
  */
 function encodeInstances(instances: readonly InstanceRecord[]): string {
 	let text = encodedInstances.get(instances);

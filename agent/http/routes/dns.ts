@@ -16,7 +16,8 @@ export function dnsRoutes(lookUp: DnsLookup | undefined): readonly Route[] {
 
 		const wanted = (query.first("type") || "A").toUpperCase();
 		const type = types.find((each) => each === wanted);
-		if (type === undefined) throw badRequest(`type ${JSON.stringify(wanted)} is not one of ${types.join(", ")}`);
+		if (type === undefined)
+			throw badRequest(`Invalid value for type: ${JSON.stringify(wanted)}; expected one of ${types.join(", ")}`);
 
 		if (lookUp === undefined) throw badRequest("this agent has no DNS server");
 		return json(responseJson(await lookUp(item, type, token)));
@@ -26,7 +27,7 @@ export function dnsRoutes(lookUp: DnsLookup | undefined): readonly Route[] {
 		{
 			path: "/v1/disco/dns/",
 			about: { GET: { summary: "Look up a name as the agent's DNS server does", item: "name", query: ["type"] } },
-			// The endpoints that the lookup reads check the token.
+			// No permission is checked here, because the lookup passes the token to the endpoints that it reads from.
 			methods: { GET: { permission: "filtered", handle } },
 		},
 	];

@@ -7,8 +7,8 @@ const drainDefaultMs = 10_000;
 const drainMaxMs = 24 * 3_600_000;
 
 /**
- * Returns the maintenance reason for draining an instance. It contains the end time, computed from `?for`, which
- * proxies read.
+ * Returns the maintenance reason that marks an instance as draining. It contains the deadline (now plus `?for`), which
+ * proxies parse to learn how long open connections may remain.
  */
 export function drainReason({ query }: ApiRequest, { clock }: Context): string {
 	const text = query.first("for") ?? "";

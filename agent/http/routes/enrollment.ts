@@ -35,7 +35,7 @@ export const enrollmentRoutes: readonly Route[] = [
 	{
 		path: "/v1/disco/cluster/join-tokens",
 		about: { GET: { summary: "List the join tokens, without their secrets", query: ["dc"] } },
-		methods: { GET: guarded("enrollment.tokens", tokens) },
+		methods: { GET: guarded("enrollment.tokens", listTokens) },
 	},
 	{
 		path: "/v1/disco/cluster/join-token/",
@@ -45,7 +45,7 @@ export const enrollmentRoutes: readonly Route[] = [
 	{
 		path: "/v1/disco/cluster/agents",
 		about: { GET: { summary: "List the agents that were admitted to the cluster", query: ["dc"] } },
-		methods: { GET: guarded("enrollment.agents", agents) },
+		methods: { GET: guarded("enrollment.agents", listAgents) },
 	},
 	{
 		path: "/v1/disco/cluster/authority",
@@ -122,6 +122,7 @@ async function createToken(enrollment: EnrollmentEndpoints, request: ApiRequest)
 		throw badRequest("NewDatacenter must be the name of the datacenter if Kind is datacenter, and empty otherwise");
 	if (kind === "datacenter" && givenNode !== "") throw badRequest("Node must be empty if Kind is datacenter");
 
+	// A token for a new datacenter stores the datacenter's name in the `node` field.
 	const node = newDatacenter || givenNode;
 	const input = { kind, ttlMs, uses, node, ...(noBalancer && { noBalancer }) } as const;
 	const { id, token } = await enrollment.createToken(input, writeOptions(request));
@@ -149,7 +150,7 @@ async function admitConsul(enrollment: EnrollmentEndpoints, request: ApiRequest)
 	});
 }
 
-async function tokens(enrollment: EnrollmentEndpoints, request: ApiRequest): Promise<Reply> {
+async function listTokens(enrollment: EnrollmentEndpoints, request: ApiRequest): Promise<Reply> {
 	const found = await enrollment.tokens(writeOptions(request));
 	return json(
 		found.map(({ id, kind, node, createdMs, expiresMs, usesLeft, noBalancer }) => ({
@@ -169,7 +170,7 @@ async function deleteToken(enrollment: EnrollmentEndpoints, request: ApiRequest)
 	return empty();
 }
 
-async function agents(enrollment: EnrollmentEndpoints, request: ApiRequest): Promise<Reply> {
+async function listAgents(enrollment: EnrollmentEndpoints, request: ApiRequest): Promise<Reply> {
 	const found = await enrollment.agents(writeOptions(request));
 	return json(
 		found.map(({ nodeId, node, kind, tokenId, admittedMs, expiresMs, isRemoved, isConsul = false }) => ({
@@ -200,6 +201,7 @@ async function readCa(enrollment: EnrollmentEndpoints, request: ApiRequest): Pro
 }
 
 async function rotateCa(enrollment: EnrollmentEndpoints, request: ApiRequest): Promise<Reply> {
+	// The body is optional.
 	const { Now: isUrgent = false } = decodeBody(jsonBody(request) || "{}", rotationBody);
 	return caReply(await enrollment.rotateAuthority(isUrgent, writeOptions(request)));
 }

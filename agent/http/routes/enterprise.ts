@@ -2,8 +2,8 @@ import { badRequest } from "../handler/failures.ts";
 import type { ApiRequest, Route } from "../handler/route.ts";
 
 /**
- * Namespaces and partitions: the query parameter, its alias since Consul 1.16, the header, and the name used in
- * Consul's error message.
+ * The Consul Enterprise features that disco rejects: namespaces and partitions. Each has a query parameter, an alias
+ * for it (since Consul 1.16), a header, and the names that Consul's error message uses.
  */
 const features = [
 	{
@@ -22,10 +22,7 @@ const features = [
 	},
 ] as const;
 
-/**
- * Everything that these endpoints handle belongs to a namespace and a partition. Endpoints that are not listed ignore
- * both.
- */
+/** The paths below `/v1/` whose objects belong to a namespace and a partition. All other endpoints ignore both. */
 const families = [
 	"acl",
 	"agent/service",
@@ -40,12 +37,15 @@ const families = [
 	"session",
 	"coordinate/update",
 ];
-/** These endpoints support only partitions, because they deal with nodes. */
+/** These paths support partitions but not namespaces, because they deal with nodes. */
 const partitionedOnly = ["agent/members", "agent/force-leave", "catalog/nodes", "coordinate/nodes", "coordinate/node"];
-/** Exceptions: they are below one of the paths in `families`, but ignore namespaces and partitions. */
+/** These paths are below one of the `namespacedPaths`, but ignore namespaces and partitions. */
 const exempt = ["catalog/datacenters", "acl/token/self", "acl/replication", "acl/bootstrap", "acl/logout"];
 
-/** Fails with 400 in the same cases as Consul, instead of responding as if no namespace had been given. */
+/**
+ * Fails with 400 if a request specifies a namespace or partition, in the same cases as Consul's community edition.
+ * Ignoring them would silently apply the request to the wrong data.
+ */
 export function rejectNamespaces(request: Pick<ApiRequest, "query" | "headers">, { path }: Route): void {
 	const { query, headers } = request;
 	if (query.isEmpty && headers["x-consul-namespace"] === undefined && headers["x-consul-partition"] === undefined)

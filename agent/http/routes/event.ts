@@ -9,7 +9,7 @@ import { filteredHeader } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { requireFamily } from "./families.ts";
 
-/** `/v1/event/...`: short messages to all agents, sent by gossip. */
+/** `/v1/event/...` fires and lists user events, which are short messages that gossip delivers to all agents. */
 export const eventRoutes: readonly Route[] = [
 	{
 		path: "/v1/event/fire/",
@@ -55,15 +55,16 @@ async function fire(request: ApiRequest, { endpoints }: Context): Promise<Reply>
 	try {
 		return json(eventJson(await fired));
 	} catch (error) {
-		// Consul returns 500 for an unknown token here, although all other endpoints return 403.
+		// Consul returns 500 for an unknown token here, although all other endpoints return 403. Changing the error code
+		// has the same effect.
 		if (errorCode(error) !== "ACL_NOT_FOUND") throw error;
 		throw new DiscoError("EVENT_INVALID", errorMessage(error), { cause: error });
 	}
 }
 
 /**
- * Returns recent events. The index identifies the newest event, but is not a position in a log: a different index means
- * a different event, but a higher index does not mean a later event.
+ * Returns recent events. The index identifies the newest event, but it is not ordered like other indexes: it changes
+ * when a new event arrives, and may become lower.
  */
 async function list(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	const { query } = request;
@@ -75,7 +76,7 @@ async function list(request: ApiRequest, { endpoints }: Context): Promise<Reply>
 
 	const result = await requireFamily(endpoints, "event").list(Object.fromEntries(filters), {
 		token: request.token,
-		// The index may be above 2^53, where `minIndex` is not exact.
+		// Parse the index again as a bigint, because it may exceed 2^53, and `minIndex` would then be rounded.
 		index: minIndex === 0 ? 0n : parseUint64(query.first("index") ?? "", "index"),
 		maxWaitMs,
 		...(minIndex === 0 ? {} : { signal: request.signal() }),

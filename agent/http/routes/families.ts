@@ -1,6 +1,7 @@
 import { DiscoError } from "../../../lib/errors.ts";
 import type { Endpoints, KvEndpoints } from "../../endpoints/index.ts";
 
+/** The groups of endpoints, such as everything for sessions, that are missing while the agent knows no server. */
 type OptionalFamily =
 	| "session"
 	| "txn"
@@ -17,8 +18,8 @@ type OptionalFamily =
 	| "internal";
 
 /**
- * Returns a family of endpoints that is only available if the agent knows a server. Fails with `NO_LEADER`, which
- * callers may retry.
+ * Returns a family (group) of endpoints. If it is missing because the agent knows no server yet, fails with
+ * `NO_LEADER`, which callers may retry.
  */
 export function requireFamily<Name extends OptionalFamily>(
 	endpoints: Endpoints,

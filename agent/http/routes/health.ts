@@ -14,7 +14,7 @@ import { sharedIfUnfiltered } from "./catalog.ts";
 
 type Read = ReturnType<typeof readOptions> & ReturnType<typeof parseNodeMetaParams>;
 
-/** `/v1/health/...`: the responses are always lists, never null. */
+/** `/v1/health/...` lists checks, and service instances with their checks. An empty result is `[]`, never null. */
 export const healthRoutes: readonly Route[] = [
 	{
 		path: "/v1/health/node/",
@@ -62,7 +62,7 @@ export const healthRoutes: readonly Route[] = [
 			},
 		},
 		isQuick: true,
-		methods: { GET: { permission: "guarded", asks: ["health.service", "coordinate.sortNear"], handle: service } },
+		methods: { GET: { permission: "guarded", asks: ["health.service", "coordinate.sortNear"], handle: listInstances } },
 	},
 ];
 
@@ -101,7 +101,7 @@ function checksOperation(
 	};
 }
 
-async function service(request: ApiRequest, context: Context): Promise<Reply> {
+async function listInstances(request: ApiRequest, context: Context): Promise<Reply> {
 	const read = readOptions(request);
 	if (request.item === "") throw badRequest("Missing service name");
 	const filter = compileFilterParam(request, "health-service");
@@ -128,8 +128,9 @@ async function service(request: ApiRequest, context: Context): Promise<Reply> {
 }
 
 /**
- * Returns the headers that Consul sends if this request is blocking or cached. Consul then responds from its event
- * stream and reports that no leader is known. Only `-compat` uses these headers, because disco does know the leader.
+ * Returns the headers that Consul sends for a blocking or cached health query. Consul serves those from its streaming
+ * backend (except with `?near`), and then reports that no leader is known. That is misleading, so disco sends these
+ * headers only with `-compat`.
  */
 export function streamingHeaders(
 	read: ReturnType<typeof readOptions>,

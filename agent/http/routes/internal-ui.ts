@@ -25,8 +25,8 @@ import { sharedIfUnfiltered } from "./catalog.ts";
 import { requireFamily } from "./families.ts";
 
 /**
- * `/v1/internal/ui/...`: summaries of the catalog, in the format that Consul's UI reads. `?brief` returns what disco's
- * own pages need.
+ * `/v1/internal/ui/...` returns summaries of the catalog, in the format that Consul's UI reads. With `?brief`, it
+ * returns the smaller format that disco's web UI uses.
  */
 export const internalUiRoutes: readonly Route[] = [
 	{
@@ -38,7 +38,7 @@ export const internalUiRoutes: readonly Route[] = [
 			},
 		},
 		methods: {
-			GET: { permission: "guarded", asks: ["internal.serviceSummaries", "internal.serviceDump"], handle: services },
+			GET: { permission: "guarded", asks: ["internal.serviceSummaries", "internal.serviceDump"], handle: listServices },
 		},
 	},
 	{
@@ -46,14 +46,16 @@ export const internalUiRoutes: readonly Route[] = [
 		about: {
 			GET: { summary: "List nodes with their services and checks", query: ["blocking", "filter", "brief"] },
 		},
-		methods: { GET: { permission: "guarded", asks: ["internal.nodeSummaries", "internal.nodeDump"], handle: nodes } },
+		methods: {
+			GET: { permission: "guarded", asks: ["internal.nodeSummaries", "internal.nodeDump"], handle: listNodes },
+		},
 	},
 	{
 		path: "/v1/internal/ui/node/",
 		about: {
 			GET: { summary: "Read a node with its services and checks", item: "node", query: ["blocking", "brief"] },
 		},
-		methods: { GET: { permission: "guarded", asks: ["internal.nodeInfo"], handle: node } },
+		methods: { GET: { permission: "guarded", asks: ["internal.nodeInfo"], handle: readNode } },
 	},
 	{
 		path: "/v1/internal/ui/catalog-overview",
@@ -91,7 +93,7 @@ const encodeBriefService = withCache(
 const encodeNode = withCache(elementEncoder(nodeInfoShape));
 const encodeBriefNode = withCache(elementEncoder((summary: BriefNodeSummary) => ({ ...summary })));
 
-/** Returns an object with those of the given fields that are set in the summary, in the given order. */
+/** Returns an object with the listed fields of the summary, in that order. Fields that are undefined are omitted. */
 function withFields(summary: ServiceDigest, fields: readonly (keyof ServiceDigest)[]): Record<string, Encodable> {
 	const shape: Record<string, Encodable> = {};
 	for (const name of fields) {
@@ -101,11 +103,12 @@ function withFields(summary: ServiceDigest, fields: readonly (keyof ServiceDiges
 	return shape;
 }
 
-async function services(request: ApiRequest, context: Context): Promise<Reply> {
+async function listServices(request: ApiRequest, context: Context): Promise<Reply> {
 	const read = readOptions(request);
 	const filter = compileFilterParam(request, "health-service");
 
 	const internal = requireFamily(context.endpoints, "internal");
+	// A filter applies to instances, so the ready-made summaries cannot be used with it.
 	const result = await (filter === undefined
 		? internal.serviceSummaries(read)
 		: internal.serviceDump(read).then((dump) => summarizeMatching(dump, filter)));
@@ -131,7 +134,7 @@ async function summarizeMatching(
 	return { ...dump, value: await serviceDigests.all(matching) };
 }
 
-async function nodes(request: ApiRequest, context: Context): Promise<Reply> {
+async function listNodes(request: ApiRequest, context: Context): Promise<Reply> {
 	const read = readOptions(request);
 	const filter = compileFilterParam(request, "node-info");
 	if (request.query.has("brief") && filter === undefined) return briefNodes(read, context);
@@ -141,6 +144,7 @@ async function nodes(request: ApiRequest, context: Context): Promise<Reply> {
 	const visible = await applyFilter(filter, result.value, nodeInfoShape);
 	const headers = indexHeaders(result);
 
+	// The filter needs the full node records, so use them to select the matching summaries.
 	if (request.query.has("brief")) {
 		const names = new Set(visible.map(({ node: { node: name } }) => name));
 		const summaries = await internal.nodeSummaries({ ...read, minIndex: 0 });
@@ -161,7 +165,7 @@ async function briefNodes(read: ReadOptions, context: Context): Promise<Reply> {
 	});
 }
 
-async function node(request: ApiRequest, context: Context): Promise<Reply> {
+async function readNode(request: ApiRequest, context: Context): Promise<Reply> {
 	const read = readOptions(request);
 	if (request.item === "") throw badRequest("Missing node name");
 
@@ -202,7 +206,8 @@ function countShape({ name, total, passing, warning, critical }: HealthCount) {
 }
 
 /**
- * Returns an encoder that caches the text of each element, because most elements are unchanged in the next response.
+ * Returns an encoder that caches the text of each element. This pays off because most elements are the same objects in
+ * the next response.
  */
 function withCache<Item extends object>(
 	encode: (item: Item, pretty: boolean) => string,

@@ -37,6 +37,7 @@ function sessionJson({ id, name, node, behavior, ttl, lockDelayMs, createdMs, ex
 	};
 }
 
+/** Returns an empty string for 0, which stands for a time that is not set. */
 function formatTime(ms: number): string {
 	return ms === 0 ? "" : new Date(ms).toISOString();
 }

@@ -35,9 +35,11 @@ function levelsReply({ levels }: Context["logger"]): Reply {
 	return json({ Level: found.level, Modules: Object.fromEntries(found.ofModules) });
 }
 
+/** Changes the levels that the request specifies. An empty level for a module removes that module's override. */
 function change(request: ApiRequest, { logger }: Context): Reply {
 	const { Level: general = "", Modules: requested = {} } = decodeBody(jsonBody(request), levelsBody);
 	const before = logger.levels?.();
+	// If the agent writes no log, this returns 404.
 	if (before === undefined) return levelsReply(logger);
 
 	const moduleLevels = new Map(before.ofModules);
@@ -53,6 +55,7 @@ function change(request: ApiRequest, { logger }: Context): Reply {
 
 function requireLogLevel(text: string): LogLevel {
 	const level = parseLogLevel(text);
-	if (level === undefined) throw badRequest(`the level ${JSON.stringify(text)} is not one of ${logLevels.join(", ")}`);
+	if (level === undefined)
+		throw badRequest(`Invalid log level ${JSON.stringify(text)}; expected one of ${logLevels.join(", ")}`);
 	return level;
 }

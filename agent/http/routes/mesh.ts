@@ -10,7 +10,10 @@ import { catalogHeaders, indexHeaders } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Method, Operation, Route } from "../handler/route.ts";
 import { streamingHeaders } from "./health.ts";
 
-/** Endpoints that list the proxies or gateways of a service. Their responses are always empty. */
+/**
+ * Endpoints that list the proxies or gateways of a service. Their responses are always empty. `schema` defines the
+ * fields for `?filter=`, and is `none` if the endpoint has no filter.
+ */
 const readPaths: readonly {
 	readonly path: string;
 	readonly schema: SchemaName | "none";
@@ -46,7 +49,7 @@ const readPaths: readonly {
 	},
 ];
 
-/** Endpoints that need a service mesh, config entries or peering. */
+/** Endpoints that need a service mesh, config entries or peering, with their methods. They return 404. */
 const unsupported: Readonly<Record<string, readonly Method[]>> = {
 	"/v1/agent/connect/authorize": ["POST"],
 	"/v1/config": ["PUT"],
@@ -64,7 +67,10 @@ const unsupported: Readonly<Record<string, readonly Method[]>> = {
 	"/v1/peerings": ["GET"],
 };
 
-/** Requests that Consul's UI makes to detect whether there is a service mesh. */
+/**
+ * Requests that Consul's UI makes to detect whether there is a service mesh. They get the responses that the UI
+ * expects, instead of the 404 for `unsupportedEndpoints`.
+ */
 const meshDetection: Readonly<Record<string, Route["methods"]>> = {
 	"/v1/connect/intentions": { GET: { permission: "guarded", asks: ["catalog.service"], handle: intentions } },
 	"/v1/discovery-chain/": {
@@ -123,8 +129,8 @@ function intentions(request: ApiRequest, context: Context): Promise<Reply> {
 }
 
 /**
- * Responds with a constant value. A blocking query waits as it would for a nonexistent service, so that the UI does not
- * poll constantly.
+ * Responds with a constant value. It reads a service that cannot exist, so that a blocking query waits as usual.
+ * Otherwise, the UI would poll in a tight loop.
  */
 async function constantReply(value: Encodable, request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	const { filteredByAcls: _, ...result } = await endpoints.catalog.service("", readOptions(request));
@@ -156,6 +162,7 @@ function emptyListOperation(path: string, schema: SchemaName | "none"): Operatio
 		handle: async (request: ApiRequest, context: Context): Promise<Reply> => {
 			const read = readOptions(request);
 			if (request.item === "") throw badRequest("Missing service name");
+			// Parse these parameters only to reject invalid values, as Consul does.
 			if (schema !== "none") compileFilterParam(request, schema);
 			if (schema === "health-service") parsePassingParam(request);
 
@@ -169,7 +176,8 @@ function emptyListOperation(path: string, schema: SchemaName | "none"): Operatio
 	} as const;
 
 	if (schema !== "none") return { ...operation, permission: "guarded" };
-	// Consul rejects requests for this list without the permission, whereas it filters the other lists.
+	// Only the list of a gateway's services has no schema. Consul rejects requests for it without the permission, whereas
+	// it merely filters the other lists.
 	const of = ({ item }: ApiRequest) => (item === "" ? undefined : item);
 	return { ...operation, permission: { resource: "service", access: "read", of } };
 }

@@ -45,8 +45,8 @@ export function metricsProxyRoutes(ui: UiOptions | undefined): readonly Route[] 
 }
 
 /**
- * Returns the path to request from the server, or undefined if it is not allowed. Like Consul, it compares the full
- * path, but it also accepts allowlist entries that omit the base URL's path.
+ * Returns the path to request from the metrics server, or undefined if the allowlist does not contain it. Consul
+ * compares the allowlist with the full path; disco also accepts entries that omit the base URL's path.
  */
 function allowedPath(item: string, { baseUrl, allowedPaths }: MetricsProxyConfig): string | undefined {
 	const { pathname } = new URL(baseUrl);
@@ -54,7 +54,7 @@ function allowedPath(item: string, { baseUrl, allowedPaths }: MetricsProxyConfig
 	return allowedPaths.includes(fullPath) || allowedPaths.includes(item) ? encodeURI(fullPath) : undefined;
 }
 
-/** Returns the query without the parameter that can contain the token. */
+/** Returns the query string without its `token` parameter. */
 function queryWithoutToken({ url }: ApiRequest): string {
 	const [, query = ""] = url.split(/\?(.*)/s, 2);
 	const parts = query.split("&").filter((part) => part !== "" && !/^token(?:=|$)/i.test(decodePercent(part) ?? part));
@@ -89,7 +89,7 @@ async function forward(
 		return { status: response.statusCode ?? 502, headers: {}, body: { kind: "bytes", bytes, contentType } };
 	} catch (error) {
 		const reason = limit.signal.aborted ? `no response within ${timeoutMs / 1_000} seconds` : errorMessage(error);
-		// It is not the server's problem if the client has disconnected.
+		// Do not log a failure that was caused by the client disconnecting.
 		if (!disconnected.signal.aborted) {
 			logger.warn("failed to query the web UI's metrics server", {
 				url: url.origin + url.pathname,

@@ -71,28 +71,34 @@ export function openApiDocument(routes: readonly Route[]): Struct {
 	};
 }
 
-function operationJson(operation: Operation, description: Description, id: string): Struct {
+/** Returns the OpenAPI description of an operation. `methodAndPath` has the form `GET /v1/kv/{key}`. */
+function operationJson(operation: Operation, description: Description, methodAndPath: string): Struct {
 	const { summary, item, bodyType, responseType = "application/json" } = description;
-	const names = (description.query ?? []).flatMap((name) => (isGroup(name) ? groups[name] : [name]));
+
+	// For example, `GET /v1/kv/{key}` has the ID `get_kv_key` and the tag `kv`.
+	const operationId = methodAndPath
+		.replace(/^(\w+) \/v1\//, (_match, method: string) => `${method.toLowerCase()}_`)
+		.replaceAll(/[{}]/g, "")
+		.replaceAll(/[^a-zA-Z0-9]+/g, "_");
+	const tag = methodAndPath.split("/")[2] ?? "";
+
+	const pathParameters =
+		item === undefined ? [] : [{ name: item, in: "path", required: true, schema: { type: "string" } }];
+	const queryNames = (description.query ?? []).flatMap((name) => (isGroup(name) ? groups[name] : [name]));
+	const queryParameters = [...new Set(queryNames)].map((name) => ({ $ref: `#/components/parameters/${name}` }));
+
+	const hasBody = operation.body !== undefined || bodyType !== undefined;
+	const requiresSpecificPermission = typeof operation.permission !== "string";
 
 	return {
-		operationId: id
-			.replace(/^(\w+) \/v1\//, (_whole, method: string) => `${method.toLowerCase()}_`)
-			.replaceAll(/[{}]/g, "")
-			.replaceAll(/[^a-zA-Z0-9]+/g, "_"),
+		operationId,
 		summary,
-		tags: [id.split("/")[2] ?? ""],
-		parameters: [
-			...(item === undefined ? [] : [{ name: item, in: "path", required: true, schema: { type: "string" } }]),
-			...[...new Set(names)].map((name) => ({ $ref: `#/components/parameters/${name}` })),
-			{ $ref: "#/components/parameters/pretty" },
-		],
-		...(operation.body === undefined && bodyType === undefined
-			? {}
-			: { requestBody: { content: bodyContent(operation, bodyType) } }),
+		tags: [tag],
+		parameters: [...pathParameters, ...queryParameters, { $ref: "#/components/parameters/pretty" }],
+		...(hasBody ? { requestBody: { content: bodyContent(operation, bodyType) } } : {}),
 		responses: {
 			"200": { description: "success", content: { [responseType]: { schema: {} } } },
-			...(typeof operation.permission === "string" ? {} : { "403": { description: permissionText(operation) } }),
+			...(requiresSpecificPermission ? { "403": { description: permissionText(operation) } } : {}),
 			default: { description: "an error, as text", content: { "text/plain": { schema: { type: "string" } } } },
 		},
 	};

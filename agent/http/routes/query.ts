@@ -28,7 +28,8 @@ export const queryRoutes: readonly Route[] = [
 		path: "/v1/query/",
 		about: {
 			GET: {
-				summary: "Read a prepared query; /execute returns its instances, /explain its rendered template",
+				summary:
+					"Read a prepared query; append /execute to get its instances, or /explain to get its rendered template",
 				item: "query",
 				query: ["blocking", "near", "limit", "cached"],
 			},
@@ -90,6 +91,7 @@ async function remove(request: ApiRequest, context: Context): Promise<Reply> {
 	return empty();
 }
 
+/** Handles `GET /v1/query/NAME`, and its variants that end in `/execute` or `/explain`. */
 function read(request: ApiRequest, context: Context): Promise<Reply> {
 	const [, action] = actionSuffix.exec(request.item) ?? [];
 	const name = request.item.replace(actionSuffix, "");
@@ -124,6 +126,7 @@ async function explain(request: ApiRequest, context: Context, name: string): Pro
 
 async function execute(request: ApiRequest, context: Context, name: string): Promise<Reply> {
 	const options = readOptions(request);
+	// Distances are known only within this datacenter, so results from another one cannot be sorted by them.
 	const elsewhere = isForOtherDatacenter(request, context.config);
 	const near = elsewhere ? "" : (request.query.first("near") ?? "");
 
@@ -139,9 +142,11 @@ async function execute(request: ApiRequest, context: Context, name: string): Pro
 	);
 
 	const { value } = response;
-	// When Consul serves this request from its cache, it loses the type of the error and returns 500.
-	if (value === undefined)
-		return { ...unknownQuery(context, response), status: options.cached && context.config.compat ? 500 : 404 };
+	if (value === undefined) {
+		// When Consul serves this request from its cache, it loses the type of the error and returns 500.
+		const status = options.cached && context.config.compat ? 500 : 404;
+		return { ...unknownQuery(context, response), status };
+	}
 
 	const headers = catalogHeaders(response, options, request, context, { hasCache: true });
 	const nodes = value.instances.map(({ node, service, checks }) => ({
@@ -173,8 +178,8 @@ function parseLimit({ query }: ApiRequest): number {
 }
 
 /**
- * Returns a 404 response. Consul also reports here that it has no known leader. disco does so only with `-compat`,
- * because the leader is in fact known.
+ * Returns the 404 response for a query that does not exist. In this response, Consul wrongly reports that no leader is
+ * known; disco imitates that only with `-compat`.
  */
 function unknownQuery(context: Context, response: Result<unknown>): Reply {
 	return plainText(404, "Query not found", {

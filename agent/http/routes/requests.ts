@@ -18,7 +18,7 @@ export const requestRoutes: readonly Route[] = [
 		path: "/v1/disco/requests",
 		about: {
 			GET: {
-				summary: "List the failed and refused requests of all balancers",
+				summary: "List the failed and rejected requests of all balancers",
 				query: ["dc", "address", "route", "after", "follow", "limit"],
 			},
 			PUT: {
@@ -28,7 +28,7 @@ export const requestRoutes: readonly Route[] = [
 		},
 		bodyBytesMax: turnBytesMax,
 		methods: {
-			GET: { permission: "guarded", asks: ["consumers.requests"], handle: requests },
+			GET: { permission: "guarded", asks: ["consumers.requests"], handle: listRequests },
 			PUT: { permission: "guarded", asks: ["consumers.balancerTurn"], handle: balancerTurn, body: turnBody },
 		},
 	},
@@ -41,11 +41,11 @@ export const requestRoutes: readonly Route[] = [
 				query: ["dc", "route", "service", "view", "probe"],
 			},
 		},
-		methods: { GET: { permission: "guarded", asks: ["consumers.traffic"], handle: traffic } },
+		methods: { GET: { permission: "guarded", asks: ["consumers.traffic"], handle: readTraffic } },
 	},
 ];
 
-async function traffic(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
+async function readTraffic(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	const response = await requireFamily(endpoints, "consumers").traffic(
 		trafficQuestion(request),
 		leaderReadOptions(request),
@@ -62,7 +62,7 @@ function trafficQuestion({ query }: ApiRequest): TrafficQuestion {
 	}
 }
 
-async function requests(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
+async function listRequests(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	const { query } = request;
 	const limit = query.first("limit") ?? String(loggedRequestsMax);
 	if (!/^\d{1,9}$/.test(limit))
@@ -85,12 +85,17 @@ async function requests(request: ApiRequest, { endpoints }: Context): Promise<Re
 	return json(response.value as unknown as Encodable, filteredHeader(response));
 }
 
+/**
+ * Handles a balancer's long poll. The leader cannot call the balancers, so each of them polls: its request (a turn)
+ * carries the reply to the previous log query, and the response carries the next query.
+ */
 async function balancerTurn(request: ApiRequest, { endpoints, config, local }: Context): Promise<Reply> {
 	const turn = decodeBodyOr("Failed to decode request body", jsonBody(request), (value, field) =>
 		toBalancerTurn(turnBody(value, field)),
 	);
 
-	// Consul servers do not support this call and would log an error for every turn.
+	// Consul servers do not support this call and would log an error for every poll. All servers have the role `consul`,
+	// but only disco's have a `build` tag that ends in `:disco`.
 	const hasConsulServer = local
 		.members()
 		.some(({ tags, status }) => status === "alive" && tags["role"] === "consul" && !tags["build"]?.endsWith(":disco"));

@@ -75,7 +75,7 @@ const aclRoutes: readonly Route[] = [
 /** Returns all routes of the HTTP API and the web UI. */
 export function routes(options: HttpServerOptions): readonly Route[] {
 	const valueBytesMax = options.config.kvValueBytesMax ?? kvValueBytesMaxDefault;
-	const api = [
+	const commonRoutes = [
 		...agentRoutes,
 		agentLeaveRoute(options.leave),
 		...agentServiceRoutes,
@@ -116,32 +116,42 @@ export function routes(options: HttpServerOptions): readonly Route[] {
 		...removedRoutes,
 		...dnsRoutes(options.dnsLookup),
 		...metricsProxyRoutes(options.ui),
-		// Consul 1.14, which `-compat` imitates, does not have these endpoints.
-		...(options.config.compat
-			? []
-			: [
-					...discoInstancesRoutes,
-					...discoKeysRoutes,
-					...discoKvChangeRoutes(valueBytesMax),
-					...discoKvCheckRoutes(valueBytesMax),
-					agentVersionRoute,
-					...agentCertificatesRoutes,
-					...logLevelRoutes,
-					...operatorUsageRoutes,
-					...consumerRoutes,
-					...requestRoutes,
-					...aclTemplatedPolicyRoutes,
-				]),
 	];
 
+	// Consul 1.14, which `-compat` imitates, does not have these endpoints.
+	const additionalRoutes = options.config.compat
+		? []
+		: [
+				...discoInstancesRoutes,
+				...discoKeysRoutes,
+				...discoKvChangeRoutes(valueBytesMax),
+				...discoKvCheckRoutes(valueBytesMax),
+				agentVersionRoute,
+				...agentCertificatesRoutes,
+				...logLevelRoutes,
+				...operatorUsageRoutes,
+				...consumerRoutes,
+				...requestRoutes,
+				...aclTemplatedPolicyRoutes,
+			];
+	const api = [...commonRoutes, ...additionalRoutes];
+
+	// The routes that explain or document other routes are built last, from the list of those routes.
 	const explain = options.config.compat ? [] : [...aclUsesRoutes, ...aclExplainRoutes(api)];
 	return [
 		...api,
 		...explain,
 		...openApiRoutes([...api, ...explain]),
 		...(options.devStatus === undefined ? [] : devRoutes(options.devStatus)),
-		...(options.ui === undefined ? [] : (options.ui.users === undefined ? uiRoutes : uiDirRoutes)(options.ui, options)),
+		...webUiRoutes(options),
 	];
+}
+
+/** Returns the routes that serve disco's web UI or a custom one, or no routes if the UI is disabled. */
+function webUiRoutes(options: HttpServerOptions): readonly Route[] {
+	const { ui } = options;
+	if (ui === undefined) return [];
+	return ui.users === undefined ? uiRoutes(ui, options) : uiDirRoutes(ui, options);
 }
 
 function defaultMetricsOptions({ clock }: HttpServerOptions): MetricsOptions {

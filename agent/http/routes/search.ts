@@ -46,12 +46,15 @@ async function search(request: ApiRequest, { endpoints }: Context): Promise<Repl
 	if (text === "") throw badRequest("Missing query parameter q (the text to search for)");
 	if (text.length > textLengthMax) throw badRequest(`The search text is longer than ${textLengthMax} characters`);
 
-	// Blocking query parameters and filters have no effect here.
+	// This endpoint neither blocks nor filters, so discard those options.
 	const { filter: _, ...read } = readOptions(request);
 	const options = { ...read, minIndex: 0 };
 
 	let isPartial = false;
-	/** Awaits a read. If the token may not read it at all, returns an empty list instead of failing. */
+	/**
+	 * Returns the items of a read, and records whether ACLs hid any. A read that is denied entirely yields an empty list
+	 * instead of failing the whole search.
+	 */
 	const allowedItems = async <Item>(reading: Promise<Result<readonly Item[]>>): Promise<readonly Item[]> => {
 		try {
 			const { value, filteredByAcls } = await reading;
@@ -95,7 +98,7 @@ async function search(request: ApiRequest, { endpoints }: Context): Promise<Repl
 		Queries: best(queries, ({ id, name }) => [id, name]).map(({ id, name }) => ({ ID: id, Name: name })),
 	};
 
-	// As with all other endpoints, only requests with a token are told that results were filtered.
+	// As on all other endpoints, the header that reports filtered results is sent only if the request has a token.
 	return json({ ...results }, filteredHeader(isPartial && request.token !== "" ? { filteredByAcls: true } : {}));
 }
 
@@ -109,20 +112,21 @@ async function searchKeys(
 	return { ...response, value: response.value.entries.map(({ name }) => name) };
 }
 
-/**
- * Starts the reads that find instances, either by address or by ID. An ID usually starts with the name of the service.
- */
+/** Starts the reads that find instances: by address if the text is an IP address, and otherwise by instance ID. */
 function searchInstances(
 	text: string,
 	services: readonly string[],
 	{ catalog, health }: Endpoints,
 	options: ReadOptions,
 ): readonly Promise<Result<readonly InstanceRecord[]>>[] {
+	// Removes the port, and the brackets of an IPv6 address.
 	const host = /^\[(.*)\](?::\d+)?$/.exec(text)?.[1] ?? text.replace(/^([\d.]+):\d+$/, "$1");
 	if (parseIpAddress(host) !== undefined) {
 		return health.byAddress === undefined ? [] : [health.byAddress(host, options)];
 	}
 
+	// An instance ID usually starts with the name of its service, so search only the services whose names the text starts
+	// with, longest name first.
 	const wanted = text.toLowerCase();
 	return services
 		.filter((name) => wanted !== name.toLowerCase() && wanted.startsWith(name.toLowerCase()))

@@ -24,7 +24,9 @@ import { recordEncoder } from "../handler/shapes.ts";
 import { requireFamily } from "./families.ts";
 
 const lockDelayMsDefault = 15_000;
-/** Numbers below this threshold are seconds, and all others are nanoseconds, as in recordings of Consul. */
+/**
+ * A numeric `LockDelay` below this threshold is in seconds, and a larger one is in nanoseconds (as observed in Consul).
+ */
 const lockDelaySecondsThreshold = 1_000;
 
 const lockDelay: Decoder<number> = withSchema(schemaOf(durationMs), (value, field) =>
@@ -43,7 +45,7 @@ const sessionShape = {
 } as const;
 const sessionBody = objectOf(sessionShape, { ignoreUnknown: true });
 
-/** `/v1/session/...` */
+/** `/v1/session/...` manages sessions, which hold the locks on keys. */
 export const sessionRoutes: readonly Route[] = [
 	{
 		path: "/v1/session/create",

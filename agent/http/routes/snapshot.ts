@@ -6,8 +6,8 @@ import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { requireFamily } from "./families.ts";
 
 /**
- * `/v1/snapshot` saves the whole state as an archive, and restores it. Both operations stream the archive, so its size
- * does not matter.
+ * `/v1/snapshot` saves the whole state as an archive, and restores it. Both operations stream the archive, so they work
+ * for archives of any size.
  */
 export const snapshotRoutes: readonly Route[] = [
 	{
@@ -33,6 +33,7 @@ async function save(request: ApiRequest, { endpoints, clock }: Context): Promise
 	const conversion = { nowMs: clock.nowMs(), beforeJoin: format === "consul-before-join" };
 	const converted = format === "" ? undefined : await convertToConsulArchive(archive, conversion);
 
+	// A header lists how many records of each kind were omitted because Consul's format cannot hold them.
 	const leftOut = [...(converted?.leftOut ?? [])].map(([kind, count]) => `${kind}=${count}`).join(",");
 	return stream(converted?.archive ?? archive, "application/x-gzip", {
 		...(leftOut === "" ? {} : { "X-Disco-Left-Out": leftOut }),

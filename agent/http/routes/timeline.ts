@@ -51,6 +51,7 @@ function parseQuestion({ query }: ApiRequest, nowMs: number): TimelineQuery {
 	return {
 		limit: limit === undefined ? changesDefault : parseLimit(limit),
 		...(since === undefined ? {} : { sinceMs: parseSince(since, nowMs) }),
+		// Entries are listed newest first, so the page after a position holds the changes that happened before it.
 		...(after === undefined ? {} : { before: parsePosition(after) }),
 		...(kind === undefined ? {} : { kinds: parseKinds(kind) }),
 		...(service === undefined ? {} : { service }),
@@ -64,7 +65,8 @@ function parseQuestion({ query }: ApiRequest, nowMs: number): TimelineQuery {
 function parseKinds(text: string): readonly TimelineKind[] {
 	return text.split(",").map((given) => {
 		const known = kinds.find((kind) => kind === given);
-		if (known === undefined) throw badRequest(`kind ${JSON.stringify(given)} is not one of ${kinds.join(", ")}`);
+		if (known === undefined)
+			throw badRequest(`Invalid value for kind: ${JSON.stringify(given)}; expected one of ${kinds.join(", ")}`);
 		return known;
 	});
 }
@@ -79,6 +81,7 @@ function parseSince(text: string, nowMs: number): number {
 	return timeMs;
 }
 
+/** Parses a position in the timeline, which has the form `INDEX.ORDER`, like an entry's ID. */
 function parsePosition(text: string): { readonly index: number; readonly order: number } {
 	const [, index, order] = /^(\d{1,15})\.(\d{1,9})$/.exec(text) ?? [];
 	if (index === undefined)

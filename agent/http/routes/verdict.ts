@@ -8,7 +8,7 @@ import { empty, json } from "../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { readsOwnAgent } from "./agent/agent.ts";
 
-/** `/v1/disco/verdict` lists the problems that the token is allowed to see. */
+/** `/v1/disco/verdict` (disco only) reports the cluster's status: the problems that the token is allowed to see. */
 export function verdictRoutes(judge: ComputeVerdict | undefined): readonly Route[] {
 	async function handle(request: ApiRequest, context: Context) {
 		if (judge === undefined) return empty(404);
@@ -16,11 +16,13 @@ export function verdictRoutes(judge: ComputeVerdict | undefined): readonly Route
 		const { query, authorizer: permissions } = request;
 		const limit = parseNumberParameter(request, "limit") ?? problemsPerCodeMax;
 		const clockMs = parseNumberParameter(request, "clock");
+		// The name is undefined if the caller needs no permission to read this agent.
 		const agent = readsOwnAgent.of(request, context);
 
 		const verdict = await judge({
 			endpoints: context.endpoints,
-			// Servers report that they filtered results only if the request has a token.
+			// Servers report that ACLs filtered a result only if the request has a token, so pass the anonymous token
+			// explicitly if ACLs are enabled.
 			token: request.token || (permissions === allowAll ? "" : anonymousToken.secretId),
 			permissions,
 			mayReadAgent: agent === undefined || permissions.allows(readsOwnAgent, agent),
@@ -37,7 +39,8 @@ export function verdictRoutes(judge: ComputeVerdict | undefined): readonly Route
 			path: "/v1/disco/verdict",
 			about: {
 				GET: {
-					summary: "List the problems of the datacenter and of this agent; limit applies to each code",
+					summary:
+						"List the problems of the datacenter and of this agent; ?limit sets the maximum number of problems per problem code",
 					query: ["dc", "limit", "routes", "clock"],
 				},
 			},

@@ -13,11 +13,13 @@ const extraHandlesMax = 15;
 type WithHandle = { _handle: Handle | null };
 
 /**
- * Lets a listening TCP server accept several connections in each turn of the event loop. Call the returned function
- * together with `server.close`.
+ * Lets a listening TCP server accept several connections in each turn of the event loop, by listening on duplicates of
+ * its descriptor. Node cannot duplicate a descriptor directly, so this process sends it to itself through a pipe. Call
+ * the returned function together with `server.close`.
  *
  * Does nothing if Node does not support this, or in a worker thread. When a thread exits, Node closes the descriptors
- * of accepted pipes a second time (see `retired` in socket-pipe.ts), and by then they may belong to another thread.
+ * of accepted pipes a second time (see `retainedHandles` in socket-pipe.ts), and by then they may belong to another
+ * thread.
  */
 export function acceptFaster(server: Server, backlog: number): () => void {
 	if (!isMainThread || !isSupported()) return () => {};
@@ -44,18 +46,19 @@ export function acceptFaster(server: Server, backlog: number): () => void {
 		else pipes.push(pipe);
 	};
 
-	const name = { name: `disco-${randomBytes(12).toString("hex")}`, secret: randomBytes(16).toString("hex") };
+	const address = { name: `disco-${randomBytes(12).toString("hex")}`, secret: randomBytes(16).toString("hex") };
 	let stopWaiting = () => {};
 	try {
-		stopWaiting = awaitPipe(name, (pipe) => {
+		// The accepting end of the pipe sends the descriptor once for each duplicate, and the connecting end receives them.
+		stopWaiting = awaitPipe(address, (pipe) => {
 			keepPipe(pipe);
 			const original = (server as unknown as WithHandle)._handle;
 			if (!isClosed && original !== null) for (let count = 0; count < extraHandlesMax; count++) pipe.send(original);
 		});
-		// The connection fails if the server closes immediately.
-		openPipe(name, keepPipe, onHandle);
+		// If the server closes immediately, this connection fails, and neither callback is called.
+		openPipe(address, keepPipe, onHandle);
 	} catch {
-		// The system does not allow such sockets, so the server accepts connections as usual.
+		// The system does not allow abstract Unix sockets, so the server accepts connections at the normal rate.
 	}
 
 	return () => {
@@ -68,6 +71,7 @@ export function acceptFaster(server: Server, backlog: number): () => void {
 
 /** Makes `handle`, a duplicate of a listening socket, accept connections for the server that owns the original. */
 function listenOnDuplicate(original: Handle, handle: Handle, backlog: number): Handle {
+	// Node finds the server that a handle belongs to through this internal symbol.
 	const owner = Object.getOwnPropertySymbols(original).find(({ description }) => description === "owner_symbol");
 	if (owner !== undefined) handle[owner] = original[owner];
 	handle.onconnection = original.onconnection;

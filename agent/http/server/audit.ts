@@ -5,7 +5,9 @@ import type { Exchange } from "../wire/exchange.ts";
 import { formatRemoteAddress, requestId, withoutSecrets } from "./request-log.ts";
 
 const readMethods: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);
-/** Tools report their state to these paths every few seconds, which changes nothing. */
+/**
+ * Tools report their state to these paths every few seconds. These requests change no data, so they are not audited.
+ */
 const announcements = /^\/v1\/disco\/(?:announce|requests)(?:\?|$)/;
 
 /**
@@ -48,14 +50,14 @@ export function startAudit(
 }
 
 /**
- * Returns the accessor ID of a token, or an empty string if the token is unknown or no server is reachable. The
- * response status shows which of the two happened.
+ * Returns the accessor ID of a token, or an empty string if the token is unknown or no server is reachable. The status
+ * in the audit record shows which of the two happened.
  */
 async function lookUpAccessorId(token: string, permissions: PermissionsSource | undefined): Promise<string> {
 	try {
 		return permissions === undefined ? "" : (await permissions.permissionsOf(token)).accessorId;
 	} catch {
-		// The request fails for the same reason, but must still be recorded.
+		// The request itself fails with the same error, but it must still be recorded, so do not rethrow.
 		return "";
 	}
 }

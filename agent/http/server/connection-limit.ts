@@ -19,6 +19,7 @@ export function limitConnections(server: Server, max: number, options: { readonl
 	const listeners = server.listeners("connection") as ((this: Server, socket: Socket) => void)[];
 	const openCounts = new Map<string, number>();
 
+	// Wrap the existing listeners, so that they never see a rejected connection.
 	server.removeAllListeners("connection");
 	server.on("connection", (socket: Socket) => {
 		const { remoteAddress: client } = socket;

@@ -1,12 +1,15 @@
 import { readFile } from "node:fs/promises";
 
-/** The recommended limit. It leaves enough descriptors for the log, snapshots, checks, gossip and DNS. */
+/**
+ * The limit that the warning recommends. Besides HTTP connections, it leaves enough descriptors for the Raft log,
+ * snapshots, checks, gossip and DNS.
+ */
 const recommendedLimit = 65_536;
 
 /**
  * Returns a warning if the descriptor limit is lower than the number of connections that the HTTP API accepts, or
- * undefined if the limit is high enough or unknown. `limits` is the content of `/proc/self/limits`. Node raises its
- * soft limit to the hard limit at startup.
+ * undefined if the limit is high enough or unknown. `limits` is the content of `/proc/self/limits`. Checking the soft
+ * limit is enough, because Node has raised it to the hard limit at startup.
  */
 export function descriptorWarning(limits: string, connectionsMax: number): string | undefined {
 	const [, soft] = /^Max open files\s+(\d+|unlimited)/m.exec(limits) ?? [];

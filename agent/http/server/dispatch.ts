@@ -33,14 +33,17 @@ export type RequestTimers = (route: Route, method: string) => (elapsedMs: number
 export interface Dispatcher {
 	readonly options: HttpServerOptions;
 	readonly context: Context;
+	/** Caches the encoded bodies that several clients share. */
 	readonly encoded: EncodedResponses;
+	/** The requests that are waiting, for example in a blocking query. */
 	readonly open: OpenRequests;
-	/** Spreads the responses to long polls over several turns of the event loop. */
+	/** Spreads the responses to blocking queries over several turns of the event loop. */
 	readonly turns: Turns;
+	/** Recent responses that an event stream can use as the base of its first delta. */
 	readonly recent: RecentResponses;
 	/**
-	 * Returns the headers of every response as a flat list of names and values. For disco's own tools, they also state
-	 * that this agent accepts announcements.
+	 * Returns the headers of every response as a flat list of names and values. If the client is one of disco's tools, an
+	 * additional header says that the tool may announce its state to this agent.
 	 */
 	readonly headers: (isForTools: boolean) => readonly string[];
 	readonly timers: RequestTimers;
@@ -76,6 +79,7 @@ export async function dispatch(
 	const startMs = context.clock.monotonicMs();
 	const query = parseQueryString(search);
 
+	// The status for the audit record stays 500 if an error is thrown before there is a reply.
 	let status = 500;
 	const { audit, permissions, tokens } = dispatcher.options;
 	const finishAudit =
@@ -83,6 +87,8 @@ export async function dispatch(
 		startAudit(exchange, effectiveToken(exchange.headers, query, tokens), { audit, permissions, clock: context.clock });
 
 	try {
+		// Like Consul, respond to a malformed query string with an empty 500. `withSource` makes the client's address
+		// available to the code that the handler calls.
 		const reply =
 			query === undefined
 				? empty(500)
@@ -124,8 +130,10 @@ async function produceReply(
 	if (blocked !== undefined) return blocked;
 
 	const operation = Object.hasOwn(route.methods, method) ? route.methods[method as Method] : undefined;
-	if (operation === undefined)
-		return (route.otherMethod ?? otherMethodHandler(route, context.config.compat))(method, item);
+	if (operation === undefined) {
+		const handleOtherMethod = route.otherMethod ?? otherMethodHandler(route, context.config.compat);
+		return handleOtherMethod(method, item);
+	}
 
 	const mayBeRestricted = method !== "GET" && restrictions.limitWrites;
 	const visitor = visitorAddress(exchange.headers);
@@ -134,6 +142,7 @@ async function produceReply(
 
 	try {
 		const ownToken = extractToken(exchange.headers, query);
+		// Clients from outside need a token for everything except the web UI's static files.
 		if (visitor !== undefined && route.path !== options.ui?.contentPath) {
 			const refusal = await checkVisitor(ownToken, options);
 			if (refusal !== undefined) return refusal;
@@ -146,8 +155,10 @@ async function produceReply(
 		const parsedBody = isLargeJson ? await parseInTurn(body, parseBody) : undefined;
 
 		const token = ownToken || (options.tokens?.forRequests() ?? "");
+		// Await only a real promise, because each `await` costs time on this hot path.
 		const callerOrPromise = resolveCaller(token, operation, options);
 		const caller = callerOrPromise instanceof Promise ? await callerOrPromise : callerOrPromise;
+
 		const apiRequest = new HandlerRequest(incoming, {
 			route,
 			body,
@@ -161,12 +172,14 @@ async function produceReply(
 		authorizeOperation(apiRequest, operation, context);
 
 		const isStreamed = method === "GET" && query.has("stream");
+		// A stream may be shared with other clients only if the token's permissions cannot expire.
 		if (isStreamed && options.cache?.hasLastingPermissions(token) !== true) exchange.preventCaching?.();
 		const reply = isStreamed
 			? await eventStream(apiRequest, context, operation, dispatcher)
 			: await operation.handle(apiRequest, context);
 
 		if (!isStreamed) dispatcher.recent.note(apiRequest, reply);
+		// One change can wake thousands of blocking queries, so they respond a few at a time.
 		if (open.isOpen(exchange)) await turns.next();
 		return reply;
 	} catch (error) {
@@ -183,8 +196,9 @@ async function produceReply(
 const anyCaller: TokenPermissions = { accessorId: "", permissions: allowAll };
 
 /**
- * Returns the permissions of the request's token, or undefined if the operation does not use them. In that case,
- * unknown tokens are not rejected here, and a client agent does not contact a server. Fails with `ACL_NOT_FOUND`.
+ * Returns the permissions of the request's token, and fails with `ACL_NOT_FOUND` if it is unknown. Returns undefined
+ * for `open` and `guarded` operations, which do not use the result. Skipping the lookup saves a client agent a call to
+ * a server.
  */
 function resolveCaller(
 	token: string,
@@ -195,6 +209,10 @@ function resolveCaller(
 	return permission === "open" || permission === "guarded" ? undefined : permissions.permissionsOf(token);
 }
 
+/**
+ * Checks the permission that an operation declares. Operations that are `open`, `guarded` or `filtered` have none to
+ * check here.
+ */
 function authorizeOperation(request: ApiRequest, { permission }: Operation, context: Context): void {
 	if (typeof permission === "string") return;
 	const name = permission.of(request, context);
@@ -243,7 +261,7 @@ class HandlerRequest implements ApiRequest {
 
 	get caller(): TokenPermissions {
 		// Fail if an operation checks permissions without declaring it, so that it is never allowed by accident.
-		assert(this.#caller !== undefined, "the operation declares that it checks permissions");
+		assert(this.#caller !== undefined, "an operation that checks permissions must not be declared open or guarded");
 		return this.#caller;
 	}
 
@@ -257,11 +275,13 @@ class HandlerRequest implements ApiRequest {
 		return this.#dispatcher.readLimits;
 	}
 
-	get notes(): WatchSet | undefined {
-		const { notes } = this.#exchange;
-		if (notes === undefined) return undefined;
+	/** Reading this also disables caching if the token's permissions can change without a change to the state. */
+	get watchSet(): WatchSet | undefined {
+		const { watchSet } = this.#exchange;
+		if (watchSet === undefined) return undefined;
+
 		if (this.#dispatcher.options.cache?.hasLastingPermissions(this.token) !== true) this.#exchange.preventCaching?.();
-		return notes;
+		return watchSet;
 	}
 
 	get authorizer(): Authorizer {
@@ -282,6 +302,7 @@ class HandlerRequest implements ApiRequest {
 
 	signal(): EndSignal {
 		const { open, context } = this.#dispatcher;
+		// Only requests that wait need a signal, so this is also the place to record that the client watches something.
 		return open.signalOf(this.#exchange, () => recordWatch(this.#route.path, this, context));
 	}
 
@@ -309,9 +330,11 @@ async function readRequestBody(exchange: Exchange, route: Route, config: HttpCon
 }
 
 /**
- * Returns the maximum body size, and the configuration key that raises it. The agent's own endpoints have a lower
- * limit, because any client that can reach the agent may register, and a single registration must not exhaust its
- * memory. The endpoint that registers several services uses the general limit.
+ * Returns the maximum body size, and the configuration key that the error message suggests raising, if there is one.
+ *
+ * The `/v1/agent/` endpoints have a lower limit than the others, because any client that can reach the agent may
+ * register a service, and a single registration must not exhaust the agent's memory. The endpoint that registers
+ * several services is exempt.
  */
 function bodyLimit(
 	{ path, bodyBytesMax: routeLimit }: Route,
@@ -322,8 +345,8 @@ function bodyLimit(
 		return path.startsWith("/v1/disco/") ? { bytes: routeLimit } : { bytes: routeLimit, key };
 	}
 
-	if (config.compat || !path.startsWith("/v1/agent/") || path === "/v1/agent/services/register")
-		return { bytes: bodyBytesMax };
+	const hasAgentLimit = !config.compat && path.startsWith("/v1/agent/") && path !== "/v1/agent/services/register";
+	if (!hasAgentLimit) return { bytes: bodyBytesMax };
 	return { bytes: config.agentBodyBytesMax ?? agentBodyBytesMaxDefault, key: "limits.http_max_request_body_size" };
 }
 
@@ -340,14 +363,19 @@ function otherMethodHandler(route: Route, compat: boolean): (method: string) => 
 		method === "OPTIONS" ? empty(200, headers) : plainText(405, `method ${method} not allowed${advice}`, headers);
 }
 
-/** Returns the token that applies to a request: the request's own token, or else the agent's default. */
+/**
+ * Returns the token that applies to a request: the one that the client sent, or else the agent's default token. Clients
+ * that come from outside through the balancer never get the default token.
+ */
 function effectiveToken(
 	headers: IncomingHttpHeaders,
 	query: Query | undefined,
 	tokens: HttpServerOptions["tokens"],
 ): string {
-	const fallback = visitorAddress(headers) === undefined ? tokens?.forRequests() : undefined;
-	return (query && extractToken(headers, query)) || (fallback ?? "");
+	const isLocalClient = visitorAddress(headers) === undefined;
+	const defaultToken = isLocalClient ? tokens?.forRequests() : undefined;
+	const explicitToken = query && extractToken(headers, query);
+	return explicitToken || (defaultToken ?? "");
 }
 
 /** Returns the token from `?token`, the `X-Consul-Token` header or the bearer token, in that order, as in Consul. */

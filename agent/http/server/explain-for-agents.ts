@@ -9,8 +9,8 @@ import { routes } from "../routes/routes.ts";
 import { bodyBytesMax, type Dispatcher, tooLargeText } from "./dispatch.ts";
 
 /**
- * Returns the function that a server uses to explain requests on behalf of client agents. It passes them to the HTTP
- * handler.
+ * Returns the function with which a server handles `POST /v1/acl/explain` for client agents, which forward that request
+ * over RPC. The function rebuilds the HTTP request and passes it to the route's handler.
  */
 export function explainForAgents(options: HttpServerOptions, { context, readLimits }: Dispatcher): Explain {
 	const operation = routes(options).find(({ path }) => path === "/v1/acl/explain")?.methods.POST;
@@ -28,7 +28,7 @@ export function explainForAgents(options: HttpServerOptions, { context, readLimi
 	};
 }
 
-/** Builds the HTTP request for a client agent's question. Fails with `HTTP_TOO_LARGE`. */
+/** Builds the HTTP request from what the client agent has forwarded. Fails with `HTTP_TOO_LARGE`. */
 function toApiRequest(
 	{ token, body: text }: ExplainQuestion,
 	readLimits: ApiRequest["readLimits"],
@@ -37,7 +37,8 @@ function toApiRequest(
 	const body = new TextEncoder().encode(text);
 	if (body.length > bodyBytesMax) throw new DiscoError("HTTP_TOO_LARGE", tooLargeText(body.length, bodyBytesMax));
 
-	// The endpoints check the token.
+	// The handler does not use these permissions, because the endpoints that it calls check the token. Denying everything
+	// is the safe placeholder.
 	const permissions = compilePermissions([], "deny");
 
 	return {

@@ -4,8 +4,9 @@ import type { HttpConfig } from "../handler/options.ts";
 import { plainText, type Reply } from "../handler/reply.ts";
 
 /**
- * Rejects requests that a page from another site makes the user's browser send. Requests from other programs are never
- * rejected: browsers are recognized by headers that a page cannot remove.
+ * Protects against cross-site request forgery and DNS rebinding, in which a page from another site makes the user's
+ * browser send requests to the agent. Browsers are recognized by headers that a page cannot remove, so requests from
+ * other programs are never rejected.
  */
 export interface PageGuard {
 	/**
@@ -42,16 +43,18 @@ export function createPageGuard({ allowedHosts = [], compat, dnsDomains = [], no
 	 */
 	function isRebound(host: string, headers: IncomingHttpHeaders, origin: string | undefined): boolean {
 		const { name, hasPort } = splitHost(host);
-		// A name without a dot belongs to the local network.
+		// An attacker needs a public DNS name. An IP address is not one, and a name without a dot belongs to the local
+		// network.
 		if (name === "" || !name.includes(".") || isIP(name) !== 0) return false;
 		if (isOwn(name) || isInOwnDns(name) || isAllowed(name)) return false;
 
-		// A browser that connects directly to the agent includes the port. Without a port, the request came through a proxy
-		// on port 80 or 443.
+		// A browser that connects directly to the agent includes the port in `Host`. Without a port, the request came
+		// through a proxy on port 80 or 443, so its name is legitimate.
 		const isProxied = !hasPort && (origin === undefined || origin.startsWith("https://"));
 		return !isProxied && isFromBrowser(headers);
 	}
 
+	// Returns whether the request was triggered by a page from a site that is neither the agent nor explicitly allowed.
 	function isForeign(host: string, headers: IncomingHttpHeaders, origin: string | undefined): boolean {
 		const site = headers["sec-fetch-site"];
 		if (site === "same-origin" || site === "none") return false;
@@ -72,15 +75,16 @@ export function createPageGuard({ allowedHosts = [], compat, dnsDomains = [], no
 
 			if (!isFromBrowser(headers)) return undefined;
 			if (isWrite && isForeign(host, headers, origin)) return forbiddenReply(origin ?? "another site");
+			// Rebinding is checked only for browsers on this machine, which connect from a loopback address.
 			return isLoopback(address()) && isRebound(host, headers, origin) ? forbiddenReply(host) : undefined;
 		},
 	};
 }
 
 /**
- * Returns whether a browser sent the request. Browsers always send `Accept-Language`, and they send `Sec-Fetch-Site` to
- * `localhost` and over HTTPS. Node's `fetch` sends `Accept-Language`, too, but it sends `Sec-Fetch-Mode` without
- * `Sec-Fetch-Site`, which no browser does.
+ * Returns whether a browser sent the request. Only browsers send `Origin` or `Sec-Fetch-Site`, but not with every
+ * request, so `Accept-Language` and `Referer` count too. Node's `fetch` also sends `Accept-Language`. It is recognized
+ * because it sends `Sec-Fetch-Mode` without `Sec-Fetch-Site`, which no browser does.
  */
 function isFromBrowser(headers: IncomingHttpHeaders): boolean {
 	if (headers.origin !== undefined || headers["sec-fetch-site"] !== undefined) return true;

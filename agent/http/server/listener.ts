@@ -21,22 +21,26 @@ import { createPageGuard } from "./foreign-pages.ts";
 import type { OpenRequests } from "./open-requests.ts";
 import { createPathTable, type PathTable } from "./path-table.ts";
 
-/** Every method must reach its route, because only the route knows which methods it allows. */
+/**
+ * The methods that Fastify passes on. Even unsupported ones must reach our route, because only the route knows which
+ * methods to list in its 405 response.
+ */
 const methods = ["GET", "HEAD", "PUT", "POST", "DELETE", "PATCH", "OPTIONS", "TRACE"];
 
+/** Maximum number of `?cached` requests that are remembered for the `X-Cache` header. */
 const cachedQuestionsMax = 10_000;
 
 /** Handles a request whose path has already been validated. `search` is the text after the `?`. */
 type PathHandler = (path: string, search: string, exchange: Exchange) => Promise<void> | void;
 
 /**
- * Creates the Fastify application. All requests go to a single handler, which applies the path rules and finds the
- * route, because registering a Fastify route for each of ours would take a fifth of the agent's startup time.
+ * Creates the Fastify application. All requests go to a single handler, which validates the path and finds the route,
+ * because registering a Fastify route for each of ours would take a fifth of the agent's startup time.
  *
- * Replies are hijacked, because reading and writing must match Go byte for byte (bodies, header names, one write per
- * small response), and Fastify's own reply would only repeat that work.
+ * The handler writes its responses directly (`reply.hijack`), because they must match Go's byte for byte (bodies,
+ * header names, one write per small response), and Fastify's reply handling would only duplicate that work.
  *
- * Wait for `ready()` before using `routing`. `server.ts` opens the listening sockets.
+ * Wait for the application's `ready()` before calling its `routing`. `server.ts` opens the listening sockets.
  */
 export function createListener(options: HttpServerOptions, dispatcher: Dispatcher): FastifyInstance {
 	const app = fastify({
@@ -44,11 +48,11 @@ export function createListener(options: HttpServerOptions, dispatcher: Dispatche
 		schemaController: { compilersFactory: { buildValidator: noSchemas, buildSerializer: noSchemas } },
 		frameworkErrors: (_error, request, reply) => {
 			reply.hijack();
-			// Fastify rejects paths with invalid escapes. The path rules reject them too, but with Consul's response.
+			// Fastify calls this for paths with invalid escapes. Our handler rejects them too, but with Consul's response.
 			handleRequest(request.raw, reply.raw);
 		},
 		routerOptions: {
-			// `dispatch.ts` parses the query as Consul does.
+			// Skip Fastify's query parser, because `dispatch.ts` parses the query as Consul does.
 			querystringParser: () => ({}),
 			caseSensitive: true,
 			ignoreTrailingSlash: false,
@@ -56,8 +60,8 @@ export function createListener(options: HttpServerOptions, dispatcher: Dispatche
 		},
 	});
 
-	// The endpoint determines the type of a body, regardless of what the client claims. `dispatch` reads the body from
-	// the stream, up to a limit.
+	// Disable Fastify's body parsing. Each endpoint decides how to read its body, regardless of the content type that the
+	// client claims, and `dispatch` reads it from the stream, up to a limit.
 	app.removeAllContentTypeParsers();
 	app.addContentTypeParser("*", (_request, _stream, done) => done(null));
 	app.addHook("onRequest", (request, _reply, done) => {
@@ -68,8 +72,11 @@ export function createListener(options: HttpServerOptions, dispatcher: Dispatche
 	const { allowUnprintable = false } = options.config;
 	const handlers = buildPathTable(options, dispatcher);
 	const handleRequest = (request: IncomingMessage, response: ServerResponse): void => {
-		const handle: PathHandler = (path, search, exchange) =>
-			(handlers.find(routedPath(exchange.url, path)) ?? sendUnknownPath)(path, search, exchange);
+		const handle: PathHandler = (path, search, exchange) => {
+			const handler = handlers.find(routedPath(exchange.url, path)) ?? sendUnknownPath;
+			return handler(path, search, exchange);
+		};
+
 		followPathRules(new NodeExchange(request, response), handle, allowUnprintable)?.catch((error: unknown) => {
 			logFailure(options, request.method ?? "", error);
 			response.destroy();
@@ -96,25 +103,27 @@ export function createListener(options: HttpServerOptions, dispatcher: Dispatche
 /** Builds the table of handlers by path, from the routes and their redirects. */
 function buildPathTable(options: HttpServerOptions, dispatcher: Dispatcher): PathTable<PathHandler> {
 	const handlers = createPathTable<PathHandler>();
-	const table = routes(options);
-	const exact = new Set(table.map(({ path }) => path));
+	const allRoutes = routes(options);
+	const routePaths = new Set(allRoutes.map(({ path }) => path));
 
-	for (const route of table) {
+	for (const route of allRoutes) {
 		handlers.add(route.path, (path, search, exchange) =>
 			dispatch({ route, item: path.slice(route.path.length) }, { exchange, path, search }, dispatcher),
 		);
 
-		// A prefix without its trailing slash redirects to the prefix, as in Go's ServeMux. For the UI, the redirect is
-		// relative, like the one for `/` below.
-		const bare = route.path.slice(0, -1);
-		if (!route.path.endsWith("/") || bare === "" || exact.has(bare)) continue;
+		// As in Go's ServeMux, `/v1/kv` redirects to `/v1/kv/`, unless the path without the slash has a route itself.
+		const withoutSlash = route.path.slice(0, -1);
+		if (!route.path.endsWith("/") || withoutSlash === "" || routePaths.has(withoutSlash)) continue;
+
+		// The UI's redirect is relative, so that it also works behind a reverse proxy that adds a prefix.
 		const isRelative = route.path === options.ui?.contentPath && !options.config.compat;
-		handlers.add(bare, redirectHandler(isRelative ? `.${route.path.slice(bare.lastIndexOf("/"))}` : route.path, 307));
+		const location = isRelative ? `.${route.path.slice(withoutSlash.lastIndexOf("/"))}` : route.path;
+		handlers.add(withoutSlash, redirectHandler(location, 307));
 	}
 
 	const uiPath = options.ui?.contentPath ?? "/";
-	// A relative redirect also works behind a reverse proxy that adds a prefix. It applies only to `/` itself, not to the
-	// paths under it.
+	// Redirect `/` to the UI, again with a relative location. The entry for `/` matches all paths, so the handler must
+	// return 404 for the others.
 	if (uiPath !== "/") {
 		const toUi = redirectHandler(options.config.compat ? uiPath : uiPath.slice(1), 301);
 		handlers.add("/", (path, search, exchange) => (path === "/" ? toUi : sendUnknownPath)(path, search, exchange));
@@ -140,6 +149,7 @@ export function createDispatcher(
 	let headers = commonHeaders(options);
 	const currentHeaders = () => {
 		const { defaultAclPolicy = "allow" } = options.config;
+		// The policy is the value of the first header.
 		if (headers[1] !== defaultAclPolicy) headers = commonHeaders(options);
 		return headers;
 	};
@@ -162,7 +172,7 @@ export function createDispatcher(
 
 /**
  * Returns a function that handles common requests to the busiest routes without Fastify. It looks the route up in a
- * short table and calls the same `dispatch`. For all other requests, it returns false.
+ * short table and calls `dispatch`, just as the Fastify handler does. For all other requests, it returns false.
  */
 export function createQuickTake(options: HttpServerOptions, dispatcher: Dispatcher): Take {
 	const findRoute = createQuickRoutes(quickRoutes(options), options.config.headerBytesMax);

@@ -2,18 +2,19 @@ import type { EndSignal } from "../../endpoints/index.ts";
 import type { Exchange } from "../wire/exchange.ts";
 
 /**
- * Tracks the requests that are waiting for something. Each one is notified when its client disconnects, and all of them
- * when the server closes.
+ * Tracks the requests that are waiting, for example in a blocking query, and gives each an abort signal. The signal is
+ * aborted when the client disconnects or the server closes.
  */
 export interface OpenRequests {
 	/**
-	 * Returns a signal that is aborted by `abortAll`, or when the connection closes before the response has been sent.
-	 * `begin` is called the first time a request asks for its signal. The function that `begin` returns is called when
-	 * the request completes.
+	 * Returns the request's signal, which is aborted by `abortAll`, or when the connection closes before the response has
+	 * been sent. The first call for a request creates the signal and calls `onStart`. If `onStart` returns a function,
+	 * that function is called when the request completes.
 	 */
 	signalOf(exchange: Exchange, begin?: () => (() => void) | undefined): EndSignal;
 	/**
-	 * Returns whether the request has asked for its signal. If so, it may have been woken together with other requests.
+	 * Returns whether `getSignal` has been called for the request. If so, it has probably been waiting, and may have been
+	 * woken together with many others.
 	 */
 	isOpen(exchange: Exchange): boolean;
 	/** Stops tracking a request after its response has been sent. */
@@ -58,14 +59,14 @@ export function createOpenRequests(): OpenRequests {
 }
 
 /**
- * A lightweight signal that takes a fifth of an AbortSignal's time and memory. This matters because thousands of long
- * polls have one each.
+ * A lightweight replacement for `AbortSignal` that takes a fifth of the time and memory. This matters because thousands
+ * of blocking queries have one each.
  */
 class RequestSignal implements EndSignal {
 	aborted = false;
 	/** Called when the request completes. */
 	onDone: (() => void) | undefined;
-	/** Contains a single listener in nearly all cases. */
+	/** An array rather than a set, because there is nearly always just one listener. */
 	#listeners: (() => void)[] = [];
 
 	addEventListener(_type: "abort", listener: () => void): void {

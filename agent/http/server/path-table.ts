@@ -9,6 +9,7 @@ export interface PathTable<T> {
 /** Creates an empty table. A lookup takes one step per slash in the path, up to the depth of the table. */
 export function createPathTable<T>(): PathTable<T> {
 	const entries = new Map<string, T>();
+	// The largest number of slashes in any prefix.
 	let depth = 0;
 
 	return {

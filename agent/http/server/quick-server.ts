@@ -7,8 +7,7 @@ import { createQuickConnections, type QuickConnections, type QuickLimits } from 
 
 /**
  * Puts quick connections in front of a node:http server. The server still listens, counts connections and closes as
- * usual, but a connection is handed to it only at the first request that is not quick. `take` handles a request or
- * returns false, and `repeat` replays the response if it is cached.
+ * usual, but it receives a connection only once that connection has a request that `tryHandle` declines.
  */
 export function attachQuickConnections(
 	server: Server,
@@ -18,12 +17,15 @@ export function attachQuickConnections(
 		queue,
 		onGeneral,
 	}: Pick<QuickDependencies, "take" | "repeat" | "queue"> & {
-		/** Called before node:http receives a connection whose request has already had its turn in the queue. */
+		/**
+		 * Called just before a connection is handed over to node:http. Its current request has already waited in the queue.
+		 */
 		readonly onGeneral?: (socket: Socket) => void;
 	},
 	{ clock, limits }: { readonly clock: Clock; readonly limits: QuickLimits },
 ): QuickConnections {
-	// An HTTPS server passes a connection to node:http after the TLS handshake.
+	// Remove node:http's listeners for new connections, and call them later on handover. An HTTPS server has a connection
+	// ready only after the TLS handshake.
 	const isSecure = server instanceof TlsServer;
 	const readyEvent = isSecure ? "secureConnection" : "connection";
 	const httpListeners = server.listeners(readyEvent) as ((this: Server, socket: Socket) => void)[];
@@ -51,9 +53,9 @@ export function attachQuickConnections(
 }
 
 /**
- * Returns whether the client has already reset its TCP connection. The request could still be read, but without a
- * remote address it would look like a request from a Unix socket, which `allow_write_http_from` allows. For all other
- * connections, this call makes Node cache the address.
+ * Returns whether the client has already reset its TCP connection. Such a connection must be dropped: its request could
+ * still be read, but without a remote address it would look like one from a Unix socket, and so bypass
+ * `allow_write_http_from`. Reading the address also makes Node cache it, so a later reset is harmless.
  */
 function wasReset(socket: Socket): boolean {
 	return socket.remoteAddress === undefined && socket.localAddress !== undefined;

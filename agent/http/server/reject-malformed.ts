@@ -19,16 +19,19 @@ const notHttp: ErrorResponse = ["400 Bad Request", () => "This is not an HTTP re
 /** Responds to a request that node:http could not parse, and closes its connection. */
 export function rejectMalformed(error: Error, socket: Duplex, headerBytesMax: number): void {
 	const code = errorCode(error);
-	// If a response has already started, no other response can follow it.
+	// This is Node's internal reference to the response in progress on this connection, if any.
 	const { _httpMessage: pendingResponse } = socket as { readonly _httpMessage?: { readonly headersSent: boolean } };
 	// Data after a client's last request is ignored, but the response to that request still has to be sent.
 	if (code === "HPE_CLOSED_CONNECTION" && pendingResponse) return;
+
+	// No error can be sent if the connection is broken, or if another response has already started.
 	if (!socket.writable || pendingResponse?.headersSent === true || code === "ECONNRESET" || code === "EPIPE") {
 		socket.destroy();
 		return;
 	}
 
-	const [status, explain] = (code !== undefined && Object.hasOwn(responses, code) && responses[code]) || notHttp;
+	const knownResponse = code !== undefined && Object.hasOwn(responses, code) ? responses[code] : undefined;
+	const [status, explain] = knownResponse ?? notHttp;
 	const text = explain(headerBytesMax);
 	const head = ["Content-Type: text/plain; charset=utf-8", `Content-Length: ${text.length + 1}`, "Connection: close"];
 	socket.end(`HTTP/1.1 ${status}\r\n${head.join("\r\n")}\r\n\r\n${text}\n`, () => socket.destroy());

@@ -4,7 +4,10 @@ import type { Logger } from "../../../lib/log/index.ts";
 import { decodePercent } from "../handler/query-string.ts";
 import type { Exchange } from "../wire/exchange.ts";
 
-/** Logs a finished request at debug level, in Consul's wording. Does nothing unless debug messages are being read. */
+/**
+ * Logs a finished request at debug level, in Consul's wording. Does nothing unless the log or a monitor is at debug
+ * level.
+ */
 export function logFinished(exchange: Exchange, elapsedMs: number, logger: Logger): void {
 	if (logger.isRead?.("debug") !== true) return;
 

@@ -43,8 +43,8 @@ export function replaceTls(server: object, tls: HttpTls): void {
 	const secure = server as Server & Pick<ReturnType<typeof secureOptions>, "requestCert" | "rejectUnauthorized">;
 	const { requestCert, rejectUnauthorized, ...context } = secureOptions(tls);
 	secure.setSecureContext(context);
-	// Node reads these properties for each connection and offers no API to change them. A test checks that this still
-	// works.
+	// Node reads these two properties for each new connection, but has no official API to change them. A test checks that
+	// assigning them still works.
 	secure.requestCert = requestCert;
 	secure.rejectUnauthorized = rejectUnauthorized;
 }

@@ -50,6 +50,7 @@ interface Listening {
 export function createHttpServer(given: HttpServerOptions): HttpServer {
 	const open = createOpenRequests();
 	const versions = given.cache && new Versions(given.cache.store);
+	// Cached responses may depend on the agent's tokens, so replacing a token invalidates them.
 	const options = withTokenListener(given, () => versions?.rulesChanged());
 	let { tls } = options;
 
@@ -76,7 +77,7 @@ export function createHttpServer(given: HttpServerOptions): HttpServer {
 
 				for (const address of options.config.listen) {
 					const isSecure = address.secure === true;
-					assert(!isSecure || tls !== undefined, "an HTTPS address has TLS settings");
+					assert(!isSecure || tls !== undefined, "an HTTPS address must have TLS settings");
 					const server = createNodeServer(options, isSecure ? tls : undefined, (request, response) => {
 						request.url = withoutOrigin(request.url ?? "/");
 						turns.enter(request, response, () => app.routing(request, response));
@@ -91,6 +92,7 @@ export function createHttpServer(given: HttpServerOptions): HttpServer {
 					if (connectionsPerClientMax > 0) limitConnections(server, connectionsPerClientMax, { isTls: isSecure });
 					if ("admits" in address) admitClients(server, address.admits);
 
+					// Register the server before it listens, so that `close` cleans it up if listening fails.
 					let closeExtraHandles = () => {};
 					servers.push({ server, isSecure, quick, closeExtraHandles: () => closeExtraHandles() });
 					bound.push(await listen(server, address));
@@ -146,8 +148,8 @@ function withTokenListener(options: HttpServerOptions, changed: () => void): Htt
 }
 
 /**
- * Creates the handler for quick connections. A server uses the read cache, whereas a client agent handles each request
- * separately.
+ * Creates the handler for quick connections. On a server, it goes through the read cache. A client agent has no cache,
+ * so it handles each request separately, and leaves event streams to node:http.
  */
 function createQuickHandler(
 	options: HttpServerOptions,
@@ -168,7 +170,7 @@ function createQuickHandler(
 	return createReadCache({
 		take,
 		versions,
-		// Responses that bypass `dispatch` would be missing from the request log.
+		// Cached and shared responses bypass `dispatch`, which writes the request log, so they are disabled at debug level.
 		mayShare: () => cache.mayServeReads() && logger.isRead?.("debug") !== true,
 		findDurationRecorder(request) {
 			const route = findRoute(request);
@@ -198,8 +200,8 @@ function createNodeServer(
 	const server =
 		tls === undefined ? createServer(nodeOptions, listener) : createSecureServer(nodeOptions, tls, listener, logger);
 	server.maxConnections = connectionsMax;
-	// The total size of the headers is already limited. With a limit on their number, Node would drop the excess headers,
-	// including those that identify the sender.
+	// Remove the limit on the number of headers. Node would silently drop the excess ones, possibly including those that
+	// identify the sender. Their total size is limited anyway.
 	server.maxHeadersCount = 0;
 	server.on("drop", () => logger.warn("rejected a connection because too many are open", { max: connectionsMax }));
 	server.setTimeout(limits.idleTimeoutMs);
@@ -211,15 +213,13 @@ function createNodeServer(
 async function listen(server: Server, address: HttpListenAddress): Promise<HttpListenAddress> {
 	if ("path" in address) await removeStaleSocket(address.path);
 
+	const target = "path" in address ? { path: address.path } : { host: address.host, port: address.port };
 	await new Promise<void>((resolve, reject) => {
 		server.once("error", (error) => reject(listenError(error, address)));
-		server.listen(
-			{ ...("path" in address ? { path: address.path } : { host: address.host, port: address.port }), backlog },
-			() => {
-				server.removeAllListeners("error");
-				resolve();
-			},
-		);
+		server.listen({ ...target, backlog }, () => {
+			server.removeAllListeners("error");
+			resolve();
+		});
 	});
 
 	if ("path" in address) {
@@ -267,22 +267,31 @@ function listenError(error: unknown, address: HttpListenAddress): DiscoError {
 		);
 	}
 
-	const why =
-		code === "EADDRNOTAVAIL" || code === "ENOTFOUND"
-			? "is not an address of this machine; set one with -client (addresses.http)"
-			: code === "EACCES"
-				? "requires root because its port is below 1024"
-				: `cannot be used: ${errorMessage(error)}`;
-	return new DiscoError("ADDRESS_NOT_AVAILABLE", `HTTP address ${where} ${why}`, { cause: error });
+	const problem = describeListenProblem(error);
+	return new DiscoError("ADDRESS_NOT_AVAILABLE", `HTTP address ${where} ${problem}`, { cause: error });
 }
 
+/** Returns the end of a sentence that begins with "HTTP address X". */
+function describeListenProblem(error: unknown): string {
+	const code = errorCode(error);
+	if (code === "EADDRNOTAVAIL" || code === "ENOTFOUND") {
+		return "is not an address of this machine; set one with -client (addresses.http)";
+	}
+	if (code === "EACCES") return "requires root because its port is below 1024";
+	return `cannot be used: ${errorMessage(error)}`;
+}
+
+/**
+ * Stops accepting connections and aborts waiting requests. Then closes each connection once it is idle, or when the
+ * grace period ends.
+ */
 async function closeAll(servers: readonly Listening[], clock: Clock, abortWaits: () => void): Promise<void> {
 	const closed = servers.map(({ server }) => new Promise<void>((resolve) => server.close(() => resolve())));
 	for (const { closeExtraHandles } of servers) closeExtraHandles();
 	abortWaits();
 
 	const deadlineMs = clock.monotonicMs() + closeGraceMs;
-	// A connection becomes idle as soon as its response has been sent.
+	// A connection becomes idle as soon as its response has been sent, so keep polling for idle ones.
 	let timer = clock.after(0, closeIdle);
 
 	function closeIdle(): void {

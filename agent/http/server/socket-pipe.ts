@@ -56,13 +56,15 @@ export interface SocketPipe {
 	close(): void;
 }
 
-/** The first connection that presents the secret gets the pipe, but other connections may be queued too. */
+/**
+ * Length of the pipe's accept queue. Only one connection is needed, but other programs could connect before ours does.
+ */
 const backlog = 4;
 
 /**
- * The original handles of accepted pipes. Node cannot make them pass connections, so a second handle is opened on the
- * same descriptor. Only the second handle is closed. The original must never be garbage-collected, because it would
- * close a descriptor that belongs to something else by then.
+ * The original handles of accepted pipes. They cannot carry descriptors, so an IPC handle is opened on the same
+ * descriptor, and only that one is closed later. The originals are kept here forever: if one were garbage-collected, it
+ * would close its descriptor, whose number may belong to something else by then.
  */
 const retired: Handle[] = [];
 
@@ -79,6 +81,7 @@ export function awaitPipe({ name, secret }: PipeName, onPipe: (pipe: SocketPipe)
 		isOpen = false;
 	};
 
+	// The leading NUL byte selects Linux's abstract namespace, so no file is created.
 	if (server.bind(`\0${name}`) !== 0 || server.listen(backlog) !== 0) throw new Error(`cannot listen on ${name}`);
 	server.unref();
 

@@ -12,8 +12,8 @@ export interface TimeLimits {
 }
 
 /**
- * Connections are checked this many times within the shortest limit, so that a limit is exceeded only by a fraction.
- * The interval is clamped to the range below.
+ * Connections are checked this many times within the shortest limit, so that a timeout is noticed at most a quarter of
+ * that limit late. The interval is clamped to the range below.
  */
 const checksPerLimit = 4;
 const checkEveryMsMax = 5_000;
@@ -31,12 +31,11 @@ const waitMsMaxDefault = 600_000;
 /** Maximum delay of `setTimeout`. Node fires timers with a longer delay immediately. */
 const timeoutMsMax = 2 ** 31 - 1;
 
-/**
- * Returns the limits from `http_config`, or the defaults. A blocking query waits up to a sixteenth longer than
- * requested, and its connection has no traffic during that time, so the idle limit is always longer than that.
- */
+/** Returns the limits from `http_config`, or the defaults. */
 export function resolveTimeLimits({ timeLimits = {}, waitMaxMs = waitMsMaxDefault }: HttpConfig): TimeLimits {
 	const requestTimeoutMs = toTimeoutMs(timeLimits.requestMs ?? requestTimeoutMsDefault);
+	// A blocking query's connection has no traffic while it waits, so the idle timeout must exceed the longest wait. That
+	// is the maximum wait time plus a sixteenth of jitter, and a minute is added as a margin.
 	const waitMs = waitMaxMs * (1 + 1 / 16) + 60_000;
 
 	// Node does not allow a headers timeout that is longer than the request timeout.
@@ -53,7 +52,7 @@ export function resolveTimeLimits({ timeLimits = {}, waitMaxMs = waitMsMaxDefaul
 	};
 }
 
-/** Rounds up, because Node accepts only whole milliseconds. */
+/** Converts a duration to a value that Node's timers accept: a whole number of milliseconds within their range. */
 function toTimeoutMs(ms: number): number {
 	return Math.min(timeoutMsMax, Math.max(1, Math.ceil(ms)));
 }

@@ -3,15 +3,15 @@ import type { Socket } from "node:net";
 import type { FairQueue, QueuedRequest } from "../../util/fair-queue/index.ts";
 import { isVital, overloadHead, overloadText } from "../quick/overload.ts";
 
-/** Size that a request counts for in the queue, not including its body. */
+/** The estimated size of a request without its body. The queue limits the total size of the waiting requests. */
 const headBytes = 2 * 1024;
-/** Node buffers at most this much of a body until something reads it. */
+/** A waiting body counts for at most this size, because Node buffers no more than that until something reads it. */
 const bodyBytesMax = 64 * 1024;
 
 /** Lets requests that arrive through node:http wait in the same queue as those of quick connections. */
 export class WaitForTurn {
 	readonly #queue: FairQueue;
-	/** Connections whose next request has already had its turn, because it started on a quick connection. */
+	/** Connections whose next request skips the queue, because it already waited there while on a quick connection. */
 	readonly #admitted = new WeakSet<Socket>();
 	readonly #lastRunMs = new WeakMap<Socket, number>();
 
@@ -24,7 +24,10 @@ export class WaitForTurn {
 		this.#admitted.add(socket);
 	}
 
-	/** Calls `handle` when it is the request's turn, or rejects the request. */
+	/**
+	 * Calls `handle` immediately if the agent is not busy, or else once the queue lets the request run. If the queue
+	 * rejects the request, responds with 429 or 503.
+	 */
 	enter(request: IncomingMessage, response: ServerResponse, handle: () => void): void {
 		const { socket, method = "GET", url = "/", headers } = request;
 		if (this.#admitted.delete(socket) || this.#queue.isFree()) {
@@ -32,16 +35,17 @@ export class WaitForTurn {
 			return;
 		}
 
-		const ranMs = this.#lastRunMs;
+		const lastRunAtMs = this.#lastRunMs;
 		const queued: QueuedRequest = {
 			client: socket.remoteAddress ?? "",
 			sizeBytes: headBytes + Math.min(bodyBytesMax, Number(headers["content-length"] ?? 0)),
 			isVital: isVital(`${method} ${url}`),
+			// The queue tracks this time per connection, but this object lives for only one request, so store it by socket.
 			get ranMs() {
-				return ranMs.get(socket) ?? Number.NEGATIVE_INFINITY;
+				return lastRunAtMs.get(socket) ?? Number.NEGATIVE_INFINITY;
 			},
 			set ranMs(nowMs) {
-				ranMs.set(socket, nowMs);
+				lastRunAtMs.set(socket, nowMs);
 			},
 			run: () => {
 				if (!response.destroyed) handle();

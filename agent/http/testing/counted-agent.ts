@@ -4,6 +4,10 @@ import type { CacheOptions, HttpServerOptions } from "../handler/options.ts";
 import { RawClient, request } from "./raw-client.ts";
 import { agent } from "./test-agent.ts";
 
+/**
+ * Returns cache options that count the responses that were generated rather than replayed. The API calls
+ * `hasLastingPermissions` whenever it generates a cacheable response, so that is where they are counted.
+ */
 function createCountingCache(store: () => CacheOptions["store"], mayServeReads: () => boolean = () => true) {
 	let made = 0;
 	let leadershipChanged = () => {};

@@ -31,6 +31,9 @@ export class RawClient {
 		return this;
 	}
 
+	/**
+	 * Returns the next response as text. If the connection ends first, returns `ended: ` followed by the remaining data.
+	 */
 	async answer(): Promise<string> {
 		for (;;) {
 			const headEnd = this.#received.indexOf("\r\n\r\n");

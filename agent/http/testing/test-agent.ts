@@ -39,8 +39,8 @@ export const list = async (url: string) => (await (await fetch(url)).json()) as 
 export async function agent(
 	config: Partial<HttpConfig> = {},
 	/**
-	 * With `permissions`, the endpoints check permissions too. Use `presentPermissions` for permissions that change while
-	 * the agent runs.
+	 * With `permissions`, the endpoints check permissions too. Use `currentPermissions` instead for permissions that
+	 * change while the agent runs.
 	 */
 	{
 		presentPermissions,

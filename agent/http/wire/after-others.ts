@@ -1,11 +1,15 @@
-/** A new connection needs about three turns of the event loop before its request gets a response. */
+/**
+ * Number of event loop turns to leave to other tasks. A new connection needs about three before its request gets a
+ * response.
+ */
 const turnsMax = 4;
-/** Other tasks get no more turns after this time, so that a busy agent still makes progress on large responses. */
+/** Maximum time to leave to other tasks, so that a busy agent still makes progress on large responses. */
 const othersMsMax = 1;
 
 /**
- * Calls `callback` after other tasks have had a few turns of the event loop. A request that needs several turns is then
- * delayed by only one slice of a large response, instead of one slice per turn. Idle turns take only microseconds.
+ * Calls `callback` after other tasks have had a few turns of the event loop. Use it between the slices of a large
+ * response. If a slice ran in every turn, a small request that needs several turns would be delayed by several slices
+ * instead of one. On an idle agent, the extra turns take only microseconds.
  */
 export function afterOthers(callback: () => void): void {
 	const endMs = performance.now() + othersMsMax;

@@ -2,10 +2,13 @@ import { encodeJson, joinJsonElements } from "../../../lib/json/index.ts";
 import type { JsonPieces } from "../handler/reply.ts";
 import { elementText } from "./element-text.ts";
 
-/** The elements of a response, each identified by a key. */
+/**
+ * The elements of a response, each identified by a key. `?stream&delta` compares the elements of two responses, and
+ * sends only those that were added, changed or removed.
+ */
 export interface Elements {
 	readonly items: readonly unknown[];
-	/** Returns the key of an element. Undefined if the keys are part of the elements' text. */
+	/** Returns the key of a list element. Undefined for the members of an object, whose keys are their names. */
 	readonly keyOf?: ((item: unknown) => string) | undefined;
 	/** Returns an element as JSON. */
 	readonly textOf: (item: unknown) => string;
@@ -18,11 +21,12 @@ export const noElements: Elements = { items: [], textOf: () => "", byKey: () => 
 /** The key of an element, and the element as JSON. */
 type Element = readonly [string, string];
 
+/** Caches the elements of shared responses, first by their source object and then by view. */
 const sharedElements = new WeakMap<object, Map<string, Elements>>();
 
 /**
- * Returns the elements of a response, or undefined if they have no keys. A response without keys is always sent in
- * full. All streams that share a response get the same object.
+ * Returns the elements of a response, or undefined if they have no keys, in which case no delta can be computed. All
+ * streams that share a response get the same object.
  */
 export function keyedElements(pieces: JsonPieces): Elements | undefined {
 	const { shared } = pieces;
@@ -95,8 +99,9 @@ function makeDelta(before: Elements, after: Elements): string | undefined {
 }
 
 /**
- * Returns the changed elements if both responses have the same keys in the same order, and undefined otherwise. Most
- * elements of a long list are the same objects as before, so this avoids encoding them and building a map.
+ * The fast path for a delta. Returns the changed elements if both responses have the same keys in the same order, and
+ * undefined otherwise. Most elements of a long list are the same objects as before, so they need not be encoded or put
+ * into a map.
  */
 function changedInPlace(before: Elements, after: Elements): readonly Element[] | undefined {
 	const { keyOf } = after;
@@ -121,11 +126,7 @@ function formatDelta(added: readonly Element[], changed: readonly Element[], rem
 }
 
 function objectJson(members: readonly Element[]): string {
-	return joinJsonElements(
-		"{",
-		"}",
-		members.map(([key, text]) => `${encodeJson(key)}:${text}`),
-		false,
-		0,
-	);
+	const texts = members.map(([key, text]) => `${encodeJson(key)}:${text}`);
+	const pretty = false;
+	return joinJsonElements("{", "}", texts, pretty, 0);
 }

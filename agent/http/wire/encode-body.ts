@@ -10,16 +10,20 @@ import { gzipPieces } from "./gzip-pieces.ts";
 
 /** Time after which encoding yields to other tasks. */
 const sliceMs = 1;
-/** Lists with at most this many items and roughly this many characters are encoded immediately. */
+/** Lists with at most this many items and roughly this many characters are encoded in one step, without yielding. */
 const shortList = { items: 32, characters: 128 * 1024 };
 /** Minimum size of a response that is compressed for clients that accept gzip. */
 const gzipBytesMin = 1400;
 /**
- * Text up to this size stays a string. Node writes a string together with the headers, in one system call and one
- * packet, whereas bytes need two buffers. This yields 15% more responses per second.
+ * Text up to this size is kept as a string instead of being converted to bytes. Node writes a string together with the
+ * headers, in one system call and one packet, whereas bytes need two buffers. This allows 15% more responses per
+ * second.
  */
 const textBytesMax = 16 * 1024;
-/** Larger responses stay in several pieces, because joining them would cost time and memory. */
+/**
+ * Responses up to this size are joined into one buffer. Larger ones stay in several pieces, because joining them would
+ * cost time and memory.
+ */
 const joinedBytesMax = 512 * 1024;
 const jsonType = "application/json";
 
@@ -40,7 +44,10 @@ export interface EncodedBody {
 	readonly isCompressed: boolean;
 	/** Whether the content is a string with one byte per character. */
 	readonly isAscii: boolean;
-	/** The blocks of a long list. This reference keeps them in memory, so that the next response can reuse them. */
+	/**
+	 * The blocks (runs of encoded items) of a long list. This reference keeps them in memory, so that the next response
+	 * can reuse them.
+	 */
 	readonly blocks?: readonly Block[] | undefined;
 	/**
 	 * How the response was last sent, so that the same bytes can be sent again. Set only for responses that several
@@ -49,7 +56,10 @@ export interface EncodedBody {
 	readonly sent?: SentResponse;
 }
 
-/** The head of a response and, if it is sent often, all of its bytes. */
+/**
+ * Records the head with which a response was last sent. If it is sent often, `bytes` holds the head and body in one
+ * buffer.
+ */
 export interface SentResponse {
 	head: string;
 	/** The end of the head, which contains the date. */
@@ -58,14 +68,16 @@ export interface SentResponse {
 }
 
 /**
- * Encoded responses, first by variant (there are only a few) and then by their source object. They are freed together
- * with that object.
+ * The cache of encoded responses. The outer key is the variant (view, indentation and compression), of which there are
+ * only a few. The inner key is the state's result that the response was built from, so an entry is freed together with
+ * that result.
  */
 export type EncodedResponses = Map<string, WeakMap<object, EncodedBody | Promise<EncodedBody>>>;
 
 /**
- * Encodes a list or object. A large one is encoded in slices, only once for all clients that request it in the
- * meantime. Small ones, and those that are already encoded, are returned synchronously.
+ * Encodes a list or object, and caches the result if `pieces.shared` is set. A large one is encoded in time slices, and
+ * clients that request it in the meantime share the promise. Small ones that need no compression, and those that are
+ * already cached, are returned synchronously.
  */
 export function encodePieces(
 	pieces: JsonPieces,
@@ -104,8 +116,8 @@ export function encodePieces(
 }
 
 /**
- * Returns a copy of a body that several clients can share. The fields are listed explicitly, because a spread with an
- * additional field takes several microseconds.
+ * Returns a copy of a body with a `lastSent` record, so that several clients can share it. The fields are listed
+ * explicitly, because a spread with an additional field takes several microseconds.
  */
 function makeShareable({ content, byteLength, contentType, isCompressed, isAscii, blocks }: EncodedBody): EncodedBody {
 	return {
@@ -146,15 +158,18 @@ function encodeShort({ items, encode, isSelection }: JsonPieces, pretty: boolean
 	return texts;
 }
 
-/** Shorter lists are encoded in less than a millisecond, so caching their blocks is not worth the memory. */
+/**
+ * Minimum length of a list whose blocks are cached. Shorter lists are encoded in less than a millisecond, so caching is
+ * not worth the memory.
+ */
 const sharedItemsMin = 512;
 
 /** The block caches by item encoder, separately for compact and indented text. */
 const blockCaches = { compact: new WeakMap<object, BlockCache>(), pretty: new WeakMap<object, BlockCache>() };
 
 /**
- * Returns the cache of blocks that a response can share with earlier ones, if there is one. Only state records are
- * guaranteed not to change.
+ * Returns the cache of blocks that a response can share with earlier ones. Returns undefined for short lists, and for
+ * lists that are not `shared`, because only records from the state are guaranteed not to change.
  */
 function blockCacheFor({ shared, items, encode }: JsonPieces, pretty: boolean): BlockCache | undefined {
 	if (shared === undefined || items.length < sharedItemsMin) return undefined;
@@ -178,6 +193,7 @@ async function encodeInSlices(
 
 	try {
 		for (let next = 0, newBytes = 0; next < items.length; ) {
+			// The `blocks` array serves as this response's identity in the scheduler.
 			await encodingTurns.next(blocks, newBytes);
 			newBytes = 0;
 
@@ -211,6 +227,7 @@ function joinBlocks(
 	const between = Buffer.from(separator);
 	const pieces: Uint8Array[] = [Buffer.from(start)];
 	for (const { bytes } of blocks) pieces.push(bytes, between);
+	// Replace the last separator with the closing text.
 	pieces[pieces.length - 1] = Buffer.from(end);
 
 	const byteLength = pieces.reduce((sum, { length }) => sum + length, 0);
@@ -218,7 +235,10 @@ function joinBlocks(
 	return { content, byteLength, contentType: jsonType, isCompressed: false, isAscii: false };
 }
 
-/** Returns the blocks of a body. If the body is a single buffer, the returned blocks are views into it. */
+/**
+ * Returns the blocks to cache for a body. If the body was joined into one buffer, the returned blocks are views into
+ * that buffer, so that the data is not kept twice.
+ */
 function blocksIn(
 	{ content }: EncodedBody,
 	blocks: readonly Block[],
@@ -226,10 +246,10 @@ function blocksIn(
 ): readonly Block[] {
 	if (!(content instanceof Uint8Array)) return blocks;
 
-	let next = start.length;
+	let offset = start.length;
 	return blocks.map(({ items, bytes }) => {
-		const from = next;
-		next += bytes.length + separator.length;
+		const from = offset;
+		offset += bytes.length + separator.length;
 		return { items, bytes: content.subarray(from, from + bytes.length) };
 	});
 }

@@ -1,6 +1,9 @@
 import type { JsonPieces } from "../handler/reply.ts";
 
-/** Consecutive items of a list, and their encoded text with separators between them. */
+/**
+ * A run of consecutive list items together with their encoded text, including the separators between them. Long lists
+ * are encoded block by block, so that after a change, only the blocks with changed items have to be encoded again.
+ */
 export interface Block {
 	readonly items: readonly unknown[];
 	readonly bytes: Uint8Array;
@@ -12,8 +15,8 @@ export interface Block {
  */
 const targetSize = { items: 64, characters: 64 * 1024 };
 /**
- * A block may be smaller or larger by this factor, so that the next block starts with the same item as in the previous
- * response.
+ * A block may be smaller or larger than the target size by this factor, if that lets it end where a cached block
+ * begins. Otherwise, one inserted item would shift all later blocks, and none of them could be reused.
  */
 const sizeTolerance = 2;
 
@@ -30,7 +33,7 @@ export class BlockCache {
 		if (isObject(first) && this.#blocks.get(first)?.deref() !== block) this.#blocks.set(first, new WeakRef(block));
 	}
 
-	/** Returns the cached block that matches the items starting at `next`, if any. */
+	/** Returns the cached block that matches the items from position `start` on, if any. */
 	find(items: readonly unknown[], next: number): Block | undefined {
 		const first = items[next];
 		const block = isObject(first) ? this.#blocks.get(first)?.deref() : undefined;
@@ -40,6 +43,7 @@ export class BlockCache {
 		return block;
 	}
 
+	/** Returns whether a cached block begins with this item. */
 	hasFirst(item: unknown): boolean {
 		return isObject(item) && this.#blocks.has(item);
 	}
@@ -49,7 +53,7 @@ function isObject(item: unknown): item is object {
 	return typeof item === "object" && item !== null;
 }
 
-/** Returns the block that starts with the item at `next`, either from the cache or by encoding it. */
+/** Returns the block that begins with the item at position `start`, either from the cache or by encoding it. */
 export function nextBlock(
 	{ items, encode }: JsonPieces,
 	next: number,
@@ -64,7 +68,7 @@ export function nextBlock(
 
 	let text = encode(items[next], pretty);
 	let end = next + 1;
-	/** Set once the block has reached its target size. */
+	/** The position at which the block must end. It is chosen once the block has reached its target size. */
 	let endMax: number | undefined;
 
 	while (end < items.length) {
@@ -72,6 +76,7 @@ export function nextBlock(
 			if (text.length >= targetSize.characters) break;
 		} else {
 			const size = Math.max((end - next) / targetSize.items, text.length / targetSize.characters);
+			// From half the target size on, end the block as soon as a cached block can follow it.
 			if (size >= 1 / sizeTolerance && cache.hasFirst(items[end])) break;
 			if (size >= 1) endMax ??= findNextBlockStart(items, end, cache);
 			if (end === endMax) break;

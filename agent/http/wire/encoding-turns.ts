@@ -5,20 +5,20 @@ import { afterOthers } from "./after-others.ts";
  */
 const slicesPerTurn = 2;
 /**
- * Maximum total size of the responses that are being encoded or compressed. Above this limit, only the oldest one
- * continues.
+ * Maximum total size of the responses that are being encoded or compressed. Above this limit, only the oldest response
+ * continues, so that it finishes and frees its memory.
  */
 const encodedBytesMax = 256 * 1024 * 1024;
 
 /**
- * Makes responses that are encoded in slices take turns. If each one encoded a slice in every turn of the event loop,
- * many responses would block the loop, and together they could exhaust the memory.
+ * Decides which of the large responses may encode their next slice, in round-robin order. If each one encoded a slice
+ * in every turn of the event loop, many responses would block the loop, and together they could exhaust the memory.
  */
 export class EncodingTurns {
 	readonly #bytesMax: number;
-	/** The size of each response so far, oldest first. */
+	/** The number of bytes that each response has encoded so far, oldest response first. */
 	readonly #sizes = new Map<object, number>();
-	/** The callbacks that resume the waiting responses, in the order of their turns. */
+	/** The callbacks that resume the waiting responses, in the order in which they will run. */
 	readonly #waiting = new Map<object, () => void>();
 	#bytes = 0;
 	#isScheduled = false;
@@ -66,7 +66,7 @@ export class EncodingTurns {
 			count++;
 		}
 
-		// While the oldest response is being compressed, the others wait for it to finish.
+		// If no response was resumed, the oldest one is being compressed. Its call of `end` schedules the next run.
 		if (count > 0) this.#schedule();
 	};
 }

@@ -11,14 +11,18 @@ import { errorEvent, eventEnd, eventStart, frame } from "./event-frames.ts";
 import type { RecentResponses } from "./recent-responses.ts";
 import type { Turns } from "./turns.ts";
 
-/** Maximum duration of one wait. A comment is then sent, which reveals dead connections. */
+/**
+ * Maximum duration of one blocking query. If nothing has changed by then, an SSE comment is sent, which reveals dead
+ * connections.
+ */
 const roundMs = 30_000;
 /** How long a client waits before it reconnects to a lost stream. */
 const retryMs = 1_000;
 
 /**
- * Streams with at least this many elements, and all streams with `?brief`, send at most four events per second, because
- * pages do not redraw more often. All of them send on the same tick, so that they share the work.
+ * Streams with at least this many elements, and all streams with `?brief`, are paced: they send at most one event per
+ * tick (four per second), because the web UI does not redraw more often. All paced streams use the same ticks, so that
+ * they read the same state and share the encoding.
  */
 const pacedElementsMin = 1_000;
 const tickMs = 250;
@@ -30,15 +34,15 @@ interface StreamDependencies {
 }
 
 /**
- * Serves `?stream` on a blocking endpoint with Server-Sent Events (WHATWG HTML section 9.2). Each event carries the
- * current state of the response. If a client reads slowly, its next event includes all changes since the last one, so
- * nothing accumulates on the server. The ID of an event is the index. A client that reconnects with that ID in
- * `Last-Event-ID` is not sent what it already has.
+ * Serves `?stream` on a blocking endpoint with Server-Sent Events (WHATWG HTML section 9.2), by running the endpoint's
+ * handler as a blocking query in a loop. Each event carries the current state of the response. If a client reads
+ * slowly, its next event includes all changes since the last one, so nothing accumulates on the server. The ID of an
+ * event is the index. A client that reconnects with that ID in `Last-Event-ID` is not sent what it already has.
  *
- * A `snapshotEvent` event contains the same body as the response without `?stream` (`[]` for a key that does not
- * exist). With `&delta`, it contains an object with the elements by key, and later events are of type `delta`:
- * `{"Added":{key:element},"Changed":{...},"Removed":[key]}`. A later `snapshotEvent` replaces all elements (see
- * `cache/streams.ts` for when that happens).
+ * A `snapshot` event contains the same body as the response without `?stream` (`[]` for a key that does not exist).
+ * With `&delta`, it contains an object with the elements by key, and later events are of type `delta`:
+ * `{"Added":{key:element},"Changed":{...},"Removed":[key]}`. A later `snapshot` replaces all elements; it is sent when
+ * a slow client resumes (see `cache/streams.ts`).
  *
  * Fails with 400 for `?raw`, or if the endpoint does not support blocking queries.
  */
@@ -50,6 +54,7 @@ export async function eventStream(
 ): Promise<Reply> {
 	if (request.query.has("raw")) throw badRequest("Cannot stream a raw value; remove ?raw");
 
+	// A 404 can be streamed too, because the key may be created later.
 	const first = await poll(request, context, operation, "");
 	if (first.status !== 200 && first.status !== 404) return first;
 	if (replyIndex(first) === undefined)
@@ -73,14 +78,17 @@ export async function eventStream(
 }
 
 interface Source {
+	/** Waits for a change after this index, and returns the new response. */
 	readonly next: (index: string) => Promise<Reply>;
 	readonly signal: EndSignal;
+	/** Whether the client requested `?delta`. */
 	readonly delta: boolean;
 	/**
-	 * Returns the elements of the response with this index, which the client has already read, if they are still cached.
+	 * Returns the elements of the earlier response with this index, if they are still cached. The client has already read
+	 * them, so the stream can start with a delta.
 	 */
 	readonly before: (index: string) => Elements | undefined;
-	/** Whether the stream sends only on ticks even if it has few elements. */
+	/** Whether to limit the stream to one event per tick even if it has few elements. */
 	readonly isPaced: boolean;
 	readonly context: Context;
 	readonly deps: StreamDependencies;
@@ -93,22 +101,27 @@ async function* generateEvents(first: Reply, lastEventId: string, source: Source
 
 	let reply = first;
 	let index = replyIndex(first) ?? "1";
+
+	// The elements that the client has, which are the base of the next delta. Undefined if no deltas can be sent.
 	let known: Elements | undefined;
-	if (index === lastEventId) known = source.delta ? replyElements(reply) : undefined;
-	else {
-		const before = source.delta ? source.before(lastEventId) : undefined;
-		known = before && replyElements(reply);
-		if (before !== undefined && known !== undefined) yield deltaEvent(index, before, known);
+	if (index === lastEventId) {
+		// The client is up to date, so there is nothing to send yet.
+		known = source.delta ? replyElements(reply) : undefined;
+	} else {
+		// The client is behind. Send a delta if its last response is still cached, and a snapshot otherwise.
+		const earlier = source.delta ? source.before(lastEventId) : undefined;
+		known = earlier && replyElements(reply);
+		if (earlier !== undefined && known !== undefined) yield deltaEvent(index, earlier, known);
 		else {
-			const opening = await snapshotEvent(reply, index, source);
-			known = opening.elements;
-			yield* opening.pieces;
+			const snapshot = await snapshotEvent(reply, index, source);
+			known = snapshot.elements;
+			yield* snapshot.pieces;
 		}
 	}
 
 	while (!signal.aborted) {
-		if (source.isPaced || (known !== undefined && known.items.length >= pacedElementsMin))
-			await waitForTick(source.context);
+		const isLarge = known !== undefined && known.items.length >= pacedElementsMin;
+		if (source.isPaced || isLarge) await waitForTick(source.context);
 
 		const { clock } = source.context;
 		const startMs = clock.monotonicMs();
@@ -122,7 +135,8 @@ async function* generateEvents(first: Reply, lastEventId: string, source: Source
 
 		const newIndex = replyIndex(reply) ?? index;
 		if (newIndex === index) {
-			// An endpoint that responds without blocking must not keep the agent busy.
+			// Nothing has changed, so send an SSE comment as a heartbeat. If the endpoint returned without blocking, wait for
+			// a tick first, so that this loop does not spin.
 			if (clock.monotonicMs() - startMs < tickMs) await waitForTick(source.context);
 			yield ":\n\n";
 			continue;
@@ -163,8 +177,8 @@ async function snapshotEvent(
 }
 
 /**
- * Returns the body as a single line, as event data requires. The encoded bytes are shared with the responses to long
- * polls.
+ * Returns the body as a single line, as event data requires. The encoded bytes are shared with the responses to
+ * ordinary blocking queries.
  */
 async function wholeBody(
 	{ body }: Reply,
@@ -199,8 +213,8 @@ function replyIndex({ headers }: Reply): string | undefined {
 }
 
 /**
- * Runs the request as a long poll that waits for a change after `index`. With an empty `index`, it returns the current
- * state.
+ * Runs the request as a blocking query that waits for a change after `index`. With an empty `index`, it returns the
+ * current state immediately.
  */
 async function poll(request: ApiRequest, context: Context, operation: Operation, index: string): Promise<Reply> {
 	const reply = await operation.handle(new LongPoll(request, { index, wait: `${roundMs}ms` }), context);
@@ -210,7 +224,7 @@ async function poll(request: ApiRequest, context: Context, operation: Operation,
 	return reply;
 }
 
-/** A request with some of its parameters replaced. */
+/** Wraps a request and overrides some of its query parameters. */
 class LongPoll implements ApiRequest {
 	readonly query: Query;
 	readonly #request: ApiRequest;

@@ -21,8 +21,8 @@ export interface Exchange {
 	/** Whether the client has disconnected and can no longer receive a response. */
 	readonly isGone: boolean;
 	/** Collects the state that the response depends on. Set only if the response may be replayed for other requests. */
-	readonly notes?: WatchSet | undefined;
-	/** Prevents the response from being replayed, because it also depends on something that `notes` does not track. */
+	readonly watchSet?: WatchSet | undefined;
+	/** Prevents the response from being replayed, because it also depends on something that `watchSet` does not track. */
 	preventCaching?(): void;
 	/**
 	 * Reads a body of at most `sizeMax` bytes (see `readBody`). Returns it synchronously if it has already arrived, and
@@ -125,8 +125,8 @@ export class NodeExchange implements Exchange {
 		response.writeHead(status, headers as string[]);
 		response.flushHeaders();
 
-		// The idle timeout applies only while the client is not reading, not while the stream has no events. TCP keep-alive
-		// detects clients that have disappeared.
+		// A stream may have no events for a long time, so suspend the idle timeout, except while the client is not reading.
+		// TCP keep-alive detects clients that have disappeared.
 		const socket = this.#socket;
 		const { timeout = 0 } = socket;
 		socket.setTimeout(0);

@@ -20,6 +20,7 @@ export async function gzipPieces(pieces: readonly Uint8Array[], options: ZlibOpt
 	return compressed;
 }
 
+/** Joins consecutive pieces into buffers of at least `inputBytesPerStep`; only the last one may be smaller. */
 function* batchPieces(pieces: readonly Uint8Array[]): Generator<Uint8Array> {
 	let first = 0;
 	let bytes = 0;

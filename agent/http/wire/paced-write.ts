@@ -5,11 +5,11 @@ import { contentPieces, type EncodedBody } from "./encode-body.ts";
 
 /** Responses up to this size are written in one piece. */
 const smallBytesMax = 512 * 1024;
-/** Amount of data that is written before other tasks get a turn. The kernel copies this much in about a millisecond. */
+/** Amount of data that is written in one turn of the event loop. The kernel copies this much in about a millisecond. */
 const bytesPerTurn = 2 * 1024 * 1024;
 /**
- * Size of one piece. The kernel copies more of a piece whenever its client reads, so pieces must be small when there
- * are many clients.
+ * Amount of data that is written to one client at a time. The rest of a pending write is copied to the kernel whenever
+ * the client reads, outside of our pacing, so this must be small in case there are many clients.
  */
 const pieceBytes = 512 * 1024;
 /** Maximum total size of the large responses that are being sent. A response that several clients share counts once. */
@@ -18,6 +18,7 @@ const sendingBytesMax = 512 * 1024 * 1024;
 /** A large response that is being sent. */
 interface Transfer {
 	readonly to: Writable;
+	/** The socket underneath `destination`, or `destination` itself. */
 	readonly connection: Writable;
 	readonly head: string;
 	readonly body: EncodedBody;
@@ -25,6 +26,7 @@ interface Transfer {
 	readonly onEnd: () => void;
 	/** Called when the connection closes. */
 	readonly onClose: () => void;
+	// Whether the transfer has ended and no longer counts towards the memory limit.
 	isReleased: boolean;
 	/** The index of the part that is being written, and how many of its bytes have been written. */
 	part: number;
@@ -34,6 +36,7 @@ interface Transfer {
 /** The number of clients that each response is being sent to, keyed by the first part of the response. */
 const clientCounts = new Map<unknown, number>();
 let sendingBytes = 0;
+/** The transfers whose previous write has completed, in the order in which they continue. */
 const ready = new Fifo<Transfer>();
 let isScheduled = false;
 
@@ -43,8 +46,8 @@ export function isLarge({ byteLength }: EncodedBody): boolean {
 }
 
 /**
- * Returns whether there is enough memory to send another response. If no other large response is being sent, any size
- * is allowed.
+ * Returns whether the memory limit allows sending this body. If no other large response is being sent, any size is
+ * allowed. A body that is already being sent to another client needs no additional memory.
  */
 export function hasRoomFor(body: EncodedBody): boolean {
 	const isAllowed = !isLarge(body) || sendingBytes === 0 || sendingBytes + body.byteLength <= sendingBytesMax;
@@ -52,13 +55,13 @@ export function hasRoomFor(body: EncodedBody): boolean {
 }
 
 /**
- * Writes a large response in pieces, and gives other tasks and other responses a turn in between. Otherwise, the kernel
+ * Writes a large response in pieces, and lets other tasks and other responses run in between. Otherwise, the kernel
  * would copy megabytes at a time for each client, and a hundred clients with large responses would block the event
  * loop.
  *
  * Calls `onEnd` when everything has been written, but not if the connection fails. `head` is sent together with the
- * first piece. `connection` is the socket underneath `to`. It is needed because node:http does not always call back for
- * data that it can no longer send.
+ * first piece. `connection` is the socket underneath `destination`. Its `close` event is needed because node:http does
+ * not always call back for data that it can no longer send.
  */
 export function writePaced(
 	to: Writable,
@@ -87,6 +90,7 @@ export function writePaced(
 	scheduleWrite(transfer);
 }
 
+/** Ends a transfer. The body stops counting towards the memory limit once its last transfer has ended. */
 function release(transfer: Transfer): void {
 	if (transfer.isReleased) return;
 	transfer.isReleased = true;
@@ -103,6 +107,9 @@ function release(transfer: Transfer): void {
 	sendingBytes -= body.byteLength;
 }
 
+/**
+ * Identifies a body by its first buffer, because clients that share the data may have different `EncodedBody` objects.
+ */
 function bodyKey({ content }: EncodedBody): unknown {
 	return contentPieces(content)[0];
 }
@@ -125,6 +132,10 @@ function writeSome(): void {
 	if (isScheduled) afterOthers(writeSome);
 }
 
+/**
+ * Writes the transfer's next bytes, or completes it if none are left. It is scheduled again when the write has
+ * finished.
+ */
 function writeNext(transfer: Transfer): void {
 	const { to, connection, head, onEnd } = transfer;
 	if (transfer.isReleased || connection.destroyed || to.destroyed || !to.writable) {
@@ -159,6 +170,10 @@ function writeNext(transfer: Transfer): void {
 	to.uncork();
 }
 
+/**
+ * Returns up to `sizeMax` bytes of the current part and advances the position. Returns undefined at the end of the
+ * body.
+ */
 function takePiece(transfer: Transfer, sizeMax: number): Uint8Array | undefined {
 	const part = transfer.parts[transfer.part];
 	if (part === undefined) return undefined;

@@ -2,12 +2,15 @@ import type { IncomingMessage } from "node:http";
 import { DiscoError } from "../../../lib/errors.ts";
 
 /**
- * A body up to this many times its limit is still read to the end, so that the client receives the response and the
- * connection stays open.
+ * A body that is too large is still read to the end if it is at most this many times the limit, so that the client
+ * receives the error response and the connection stays open.
  */
 const slackFactor = 2;
 const noBytes = new Uint8Array();
-/** Maximum total size of the bodies that are being read. Thousands of clients could each send half a megabyte. */
+/**
+ * Maximum total size of the bodies that are being read. Without this limit, thousands of clients that each send half a
+ * megabyte could exhaust the memory.
+ */
 const readingBytesMax = 256 * 1024 * 1024;
 let readingBytes = 0;
 
@@ -23,9 +26,9 @@ export function hasBody({ headers }: IncomingMessage): boolean {
 }
 
 /**
- * Reads a body of at most `sizeMax` bytes. A longer body is discarded, and if it is more than twice as long, it is not
- * even read to the end. Fails with `HTTP_CLIENT_GONE` if the connection breaks, or with `BODIES_TOO_LARGE` while too
- * much data is being read from other clients.
+ * Reads a body of at most `sizeMax` bytes. For a longer body, it returns only the size, and if the body is more than
+ * twice as long, it does not even wait for its end. Fails with `HTTP_CLIENT_GONE` if the connection breaks, or with
+ * `BODIES_TOO_LARGE` while too much data is being read from other clients.
  */
 export function readBody(request: IncomingMessage, sizeMax: number): Promise<ReadBody> {
 	const declared = Number(request.headers["content-length"] ?? 0);
@@ -48,6 +51,7 @@ export function readBody(request: IncomingMessage, sizeMax: number): Promise<Rea
 				heldBytes += chunk.length;
 				readingBytes += chunk.length;
 			} else {
+				// Discard the body. If it is within its own limit, the cause is the limit for all bodies together.
 				chunks = [];
 				release();
 				if (size <= sizeMax) reject(bodiesTooLarge());
@@ -57,8 +61,14 @@ export function readBody(request: IncomingMessage, sizeMax: number): Promise<Rea
 
 		request.on("end", () => {
 			release();
+			if (size > sizeMax) {
+				resolve({ bytes: noBytes, size });
+				return;
+			}
+
+			// Avoid a copy if the body arrived in one chunk.
 			const [first = noBytes] = chunks;
-			resolve({ bytes: size > sizeMax ? noBytes : chunks.length <= 1 ? first : Buffer.concat(chunks), size });
+			resolve({ bytes: chunks.length <= 1 ? first : Buffer.concat(chunks), size });
 		});
 
 		request.on("error", (error) => reject(new DiscoError("HTTP_CLIENT_GONE", error.message, { cause: error })));

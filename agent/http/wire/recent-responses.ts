@@ -3,15 +3,16 @@ import { trimEndMatching } from "../../../lib/text/index.ts";
 import type { JsonPieces, Reply } from "../handler/reply.ts";
 import type { ApiRequest } from "../handler/route.ts";
 
-/** Number of responses that are cached. They share most of their elements. */
+/** Number of responses that are cached. They need little memory, because they share most of their elements. */
 const responsesMax = 64;
 
 /**
- * The latest responses to `?brief` requests, by query and index. A page first reads such a list in compressed form, and
- * then opens its stream. If the list has changed in between, the stream can start with the difference instead of
- * sending everything again.
+ * The latest responses to `?brief` requests, by query and index. The web UI first loads such a list with an ordinary
+ * request, which can be compressed, and then opens a stream for it. If the list has changed in between, the stream can
+ * start with a delta against the cached response instead of sending everything again.
  */
 export interface RecentResponses {
+	// Remembers the reply if it is a list for a `?brief` request.
 	note(request: ApiRequest, reply: Reply): void;
 	find(request: ApiRequest, index: string): JsonPieces | undefined;
 }

@@ -23,7 +23,8 @@ interface SendOptions {
 }
 
 /**
- * Encodes a reply and sends it. Header names are spelled as in Consul's documentation, because scripts search for them.
+ * Encodes a reply and sends it. Returns a promise only if that cannot be done synchronously. Header names keep the
+ * capitalization from Consul's documentation, because scripts search for them case-sensitively.
  */
 export function send(exchange: Exchange, reply: Reply, options: SendOptions): Promise<void> | void {
 	const { body } = reply;
@@ -37,7 +38,7 @@ export function send(exchange: Exchange, reply: Reply, options: SendOptions): Pr
 	write(exchange, reply, encoding, options.headers);
 }
 
-/** Sends a reply that does not come from a route, without the common headers. */
+/** Sends a reply that does not come from a route, such as a redirect or the 404 for an unknown path. */
 export function sendBare(exchange: Exchange, reply: Reply): void {
 	const { body } = reply;
 	if (body.kind === "text") write(exchange, reply, encodedText(body.text, textType), []);
@@ -47,6 +48,10 @@ export function sendBare(exchange: Exchange, reply: Reply): void {
 const noRoomText = "this agent is sending too much data to other clients; try again later";
 const textType = "text/plain; charset=utf-8";
 
+/**
+ * Adds the headers that describe the body, and sends the response. Sends 503 instead if other large responses already
+ * use up the memory limit.
+ */
 function write(exchange: Exchange, reply: Reply, body: EncodedBody | undefined, common: readonly string[]): void {
 	if (body !== undefined && !hasRoomFor(body)) {
 		write(exchange, empty(503, { "Retry-After": "1" }), encodedText(noRoomText, textType), common);
@@ -101,7 +106,7 @@ function encodedBytes(body: Reply["body"] & { readonly kind: "bytes" }): Encoded
 	return { ...encoded, isCompressed: isCompressed === true, isAscii: false };
 }
 
-/** Returns whether an `Accept-Encoding` header accepts a coding (RFC 9110 section 12.5.3; `q=0` excludes it). */
+/** Returns whether an `Accept-Encoding` header allows this encoding (RFC 9110 section 12.5.3; `q=0` excludes it). */
 export function acceptsEncoding(wanted: "gzip" | "br", header: string | undefined): boolean {
 	if (header === undefined) return false;
 	return header.split(",").some((part) => {

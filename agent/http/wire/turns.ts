@@ -1,9 +1,12 @@
-/** Number of woken long polls that may respond before other tasks get a turn. One response takes up to 0.2 ms. */
+/** Number of woken blocking queries that may respond in one turn of the event loop. One response takes up to 0.2 ms. */
 const responsesPerTurn = 48;
 
-/** Lets callers that were woken at the same time continue a few at a time. */
+/**
+ * Lets blocking queries that were woken by the same change respond a few at a time, so that thousands of them do not
+ * block the event loop.
+ */
 export interface Turns {
-	/** Resolves when it is the caller's turn. */
+	/** Resolves when the caller may respond. */
 	next(): Promise<void>;
 }
 
@@ -15,7 +18,7 @@ export function createTurns(): Turns {
 		const batch = waiting.slice(0, responsesPerTurn);
 		waiting = waiting.slice(responsesPerTurn);
 
-		// The callers continue after this function has returned, and before the next immediate.
+		// This only resolves promises. The callers continue as microtasks, which all run before the next batch.
 		for (const resume of batch) resume();
 
 		scheduled = waiting.length > 0;

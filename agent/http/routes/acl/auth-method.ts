@@ -9,7 +9,7 @@ import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { elementEncoder } from "../../handler/shapes.ts";
 import { aclOperation, requiredItem } from "./family.ts";
 
-/** `/v1/acl/auth-methods` and `/v1/acl/auth-method/...` */
+/** `/v1/acl/auth-methods` and `/v1/acl/auth-method/...` manage the auth methods, which clients use to log in. */
 export const aclAuthMethodRoutes: readonly Route[] = [
 	{
 		path: "/v1/acl/auth-methods",

@@ -8,7 +8,7 @@ import { requireAclEndpoints } from "./family.ts";
 
 const questionsMax = 64;
 
-/** Consul's web UI always asks about these resources too. They are always denied, because disco has no service mesh. */
+/** Consul's web UI always checks these resources too. They are always denied, because disco has no service mesh. */
 const meshResources: readonly string[] = ["intention", "mesh", "peering"];
 
 const questionsBody = listOf(objectOf({ Resource: text, Access: text, Segment: text }, { ignoreUnknown: true }));

@@ -11,7 +11,7 @@ import { aclOperation, requiredItem } from "./family.ts";
 
 const itemName = "binding rule ID";
 
-/** `/v1/acl/binding-rules` and `/v1/acl/binding-rule/...` */
+/** `/v1/acl/binding-rules` and `/v1/acl/binding-rule/...` manage the rules that grant permissions at login. */
 export const aclBindingRuleRoutes: readonly Route[] = [
 	{
 		path: "/v1/acl/binding-rules",

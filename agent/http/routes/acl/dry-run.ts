@@ -8,9 +8,10 @@ import { decodePercent, parseQueryString } from "../../handler/query-string.ts";
 import type { ApiRequest, Context, Method, Operation, Route } from "../../handler/route.ts";
 import { type PermissionChecks, PermissionRecorder } from "./recorder.ts";
 
-/** Limits how often a request is rerun to find all the permissions that it lacks. */
+/** Maximum number of missing permissions to find. Each one requires another run of the request. */
 const denialsMax = 20;
 
+/** The HTTP request that a user wants to have explained. */
 export interface ExplainedRequest {
 	readonly method: string;
 	/** Path and query. */
@@ -19,9 +20,12 @@ export interface ExplainedRequest {
 }
 
 export interface DryRunResult {
-	/** The permissions without which the request fails. */
+	/** The permissions that the request needs but the token does not have. */
 	readonly refused: readonly Need[];
-	/** All other permission checks. A denial among these only filters entries out of the response. */
+	/**
+	 * All other permission checks. A denial among these does not fail the request, but only removes entries from its
+	 * response.
+	 */
 	readonly asked: readonly PermissionChecks[];
 	/** The error if the request fails for a reason other than permissions; undefined if it succeeds. */
 	readonly otherError: string | undefined;
@@ -29,14 +33,19 @@ export interface DryRunResult {
 
 /**
  * How much a dry run may reveal to the caller. A dry run reads data that the token may not read, so its result could
- * show which names exist. `own` is for a token without `acl:read`, which sees only the number of hidden entries.
- * `anonymous` sees only what the real request would return.
+ * show which names exist.
+ *
+ * - `all`: everything, for callers with `acl:read`.
+ * - `own`: for other tokens, which explain their own requests. They see how many entries are hidden, but not their
+ *   names.
+ * - `anonymous`: only what the real request would reveal.
  */
 export type Visibility = "all" | "own" | "anonymous";
 
 /**
- * Runs a request with the given permissions to find out which ones it needs. The route's real handler runs, so the
- * result cannot differ from that of a real request, but nothing is written.
+ * Runs a request with the caller's permissions to find out which permissions it needs. It calls the route's real
+ * handler, so that the result matches a real request, but it gives the handler read-only endpoints, so that nothing is
+ * written.
  */
 export async function dryRunRequest(
 	given: ExplainedRequest,
@@ -56,8 +65,11 @@ export async function dryRunRequest(
 	const recorder = new PermissionRecorder(caller.permissions, { records: visibility !== "anonymous" });
 	const endpoints = dryRun(context.endpoints, recorder);
 	const { operation, path, item, search } = findOperation(given, routes);
-	// A client agent has no read-only endpoints, so it explains only requests that use no endpoints.
-	assert(endpoints !== undefined || !usesEndpoints(operation), "requests that use endpoints are explained by a server");
+	// Only a server can provide read-only endpoints, so a client agent explains only requests that use no endpoints.
+	assert(
+		endpoints !== undefined || !usesEndpoints(operation),
+		"requests that use endpoints must be explained by a server",
+	);
 
 	const isTransaction = path === "/v1/txn";
 	if (isTransaction && visibility === "anonymous")
@@ -67,6 +79,7 @@ export async function dryRunRequest(
 
 	const query = parseQueryString(search);
 	if (query === undefined) throw badRequest(`the query string of ${given.url} is invalid`);
+
 	const dryRequest: ApiRequest = {
 		item,
 		query,
@@ -99,8 +112,9 @@ export async function dryRunRequest(
 	const result = await runUntilAllowed(recorder, attempt, isTransaction);
 	if (visibility === "all" || result.refused.length === 0) return result;
 
-	// The real request would reveal only its first denial. Later denials, and the entries that a transaction omits, come
-	// from hidden data, so report only names that the caller already knows.
+	// The caller lacks `acl:read`, so remove the names that it must not learn. A real request would reveal only its first
+	// denial. Later denials, and all denials in a transaction, can involve hidden data, so they are reported only if the
+	// name occurs in the request itself or is the agent's node name.
 	const knownText = [context.config.nodeName, path, decodePercent(search) ?? "", given.body].join("\n");
 	const isKnown = (name: string) => knownText.includes(name) || knownText.includes(JSON.stringify(name));
 	return {
@@ -143,14 +157,15 @@ async function runUntilAllowed(
 			(thrown: unknown) => thrown,
 		);
 
-		const need =
-			errorCode(error) === "PERMISSION_DENIED" && refused.length < denialsMax ? recorder.grantLast() : undefined;
+		const isDenied = errorCode(error) === "PERMISSION_DENIED";
+		const need = isDenied && refused.length < denialsMax ? recorder.grantLast() : undefined;
 		if (need === undefined) {
-			const asked = recorder.asked();
+			// In a transaction, each denied check fails an operation, so move those checks to the missing permissions.
+			const checks = recorder.asked();
 			const denied = reportsDenials
-				? asked.flatMap(({ permission, hidden }) => [...hidden].map((name) => ({ permission, name })))
+				? checks.flatMap(({ permission, hidden }) => [...hidden].map((name) => ({ permission, name })))
 				: [];
-			const others = denied.length === 0 ? asked : asked.map((each) => ({ ...each, hidden: new Set<string>() }));
+			const others = denied.length === 0 ? checks : checks.map((each) => ({ ...each, hidden: new Set<string>() }));
 			return { refused: [...refused, ...denied], asked: others, otherError: describeOtherError(error) };
 		}
 
@@ -165,13 +180,19 @@ async function run(operation: Operation, request: ApiRequest, context: Context):
 		if (name !== undefined) authorize(request, permission, name);
 	}
 
-	// Other operations need no additional permissions, and some of them would modify this agent.
+	// Only these two kinds of operation check permissions in their handlers. The other handlers must not run, because
+	// some of them would modify this agent.
 	if (permission === "guarded" || permission === "filtered") {
 		const { body } = await operation.handle(request, context);
+		// Nothing reads the stream, so end it to release its resources.
 		if (body.kind === "stream") await body.pieces[Symbol.asyncIterator]().return?.();
 	}
 }
 
+/**
+ * Returns the status and text that the real request would fail with, or undefined if it would succeed. `DRY_RUN` counts
+ * as success, because it means that the request got as far as its write.
+ */
 function describeOtherError(error: unknown): string | undefined {
 	if (error === undefined || errorCode(error) === "DRY_RUN") return undefined;
 	if (errorCode(error) === "ACL_EXPLAIN_TOO_LARGE") throw error;

@@ -56,6 +56,10 @@ export function aclExplainRoutes(routes: readonly Route[]): readonly Route[] {
 	];
 }
 
+/**
+ * Explains either an HTTP request (`Method` and `Path`) or a list of `Permissions`, for the caller's token or the one
+ * with `AccessorID`.
+ */
 async function explain(
 	routes: readonly Route[],
 	request: ApiRequest,
@@ -69,6 +73,8 @@ async function explain(
 
 	const question = decodeBodyOr("Failed to decode request body", jsonBody(request), explainBody);
 	const isRequest = (question.Path ?? "") !== "";
+	// `forwardToServer` is defined only on a client agent, which cannot dry-run requests that need the datacenter's
+	// state.
 	const askServer = isRequest ? explainAtServer(context.endpoints) : undefined;
 	if (askServer !== undefined && needsServer(toExplainedRequest(question), routes)) {
 		const forwarded = { node: context.config.nodeName, token: request.token, body: bodyText(jsonBody(request)) };
@@ -80,23 +86,28 @@ async function explain(
 	if (expanded === undefined) throw aclNotFound();
 
 	const policies = await inSlices(parsePolicies(expanded, context.config.datacenter), context.clock);
-	// A client agent authorizes requests to itself with its own default policy.
+	// On a client agent, the request is one that the agent handles itself, so its default policy applies rather than the
+	// servers'.
 	const configured = askServer === undefined ? expanded.defaultPolicy : context.config.defaultAclPolicy;
 	const defaultPolicy: DefaultPolicy = configured === "allow" ? "allow" : "deny";
 	const permissions = await inSlices(compileInSteps(policies, defaultPolicy), context.clock);
 	const caller = { accessorId: expanded.token.accessorId, permissions };
 
-	// Callers that may read tokens are also allowed to see the names that are hidden from a token.
+	// Only callers that may read tokens see the names that are hidden from a token. Reading a token by its accessor ID
+	// has already required that permission.
 	const showsNames = accessorId !== undefined || permissions.allows({ resource: "acl", access: "read" }, "");
 	const isAnonymous = expanded.token.accessorId === anonymousToken.accessorId;
-	const visibility = showsNames ? "all" : isAnonymous ? "anonymous" : "own";
+	const restrictedVisibility = isAnonymous ? "anonymous" : "own";
+	const visibility = showsNames ? "all" : restrictedVisibility;
 
 	const result = isRequest
 		? await dryRunRequest(toExplainedRequest(question), routes, { request, context, caller, visibility })
 		: { refused: parseNeeds(question), asked: [], otherError: undefined };
+	const needs = [...result.refused, ...decidingNeeds(result)].map(withName);
+
 	return json({
 		...(isRequest && visibility === "anonymous" ? { Partial: true } : {}),
-		...explainNeeds(policies, defaultPolicy, [...result.refused, ...decidingNeeds(result)].map(withName)),
+		...explainNeeds(policies, defaultPolicy, needs),
 		...(isRequest ? { Lists: result.asked.filter(isList).map((each) => listJson(each, showsNames)) } : {}),
 		...(result.otherError === undefined ? {} : { OtherError: result.otherError }),
 		Token: { AccessorID: expanded.token.accessorId, Description: expanded.token.description },
@@ -125,6 +136,10 @@ function* parsePolicies({ policies }: AclExpandedToken, datacenter: string): Ste
 	return parsed;
 }
 
+/**
+ * Returns a policy's name for the explanation. A synthetic policy, which is generated from an identity or a template,
+ * has a meaningless name, so its description is used.
+ */
 function displayName({ name, description }: AclPolicyRecord): string {
 	return name.startsWith("synthetic-policy-")
 		? description.replace(/^synthetic policy for /, "").replaceAll('"', "")
@@ -141,6 +156,7 @@ function decidingNeeds({ asked }: DryRunResult): readonly Need[] {
 		.flatMap(({ permission, shown }) => [...shown].map((name) => ({ permission, name })));
 }
 
+/** Returns whether a permission was used to filter a list, judging by whether it hid a name or allowed several. */
 function isList({ shown, hidden }: PermissionChecks): boolean {
 	return hidden.size > 0 || shown.size > 1;
 }

@@ -23,7 +23,7 @@ export function aclOperation(
 	};
 }
 
-/** Returns the last part of the path. Fails with 400 if it is missing; `what` describes it in the error message. */
+/** Returns the last part of the path. Fails with 400 if it is missing; `itemName` describes it in the error message. */
 export function requiredItem({ item }: ApiRequest, what: string): string {
 	if (item === "") throw badRequest(`Missing ${what}`);
 	return item;

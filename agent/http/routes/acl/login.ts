@@ -49,8 +49,8 @@ async function bootstrap(request: ApiRequest, _: Context, acl: AclEndpoints): Pr
  */
 const failuresPerSecondMax = 10;
 /**
- * Delay before responding to failures over the limit. This slows the client down, because its number of connections is
- * limited.
+ * Delay before responding to a failed login that exceeds the limit. A client can open only a limited number of
+ * connections, so the delay also limits how fast it can guess.
  */
 const failurePauseMs = 1_000;
 
@@ -66,7 +66,7 @@ async function login(request: ApiRequest, { logins, clock }: Context, acl: AclEn
 	try {
 		return json(tokenToJson(await acl.login(credential, writeOptions(request))));
 	} catch (error) {
-		// The client is not to blame if the servers are unavailable.
+		// A login that failed because the servers are unavailable does not count towards the client's limit.
 		const isTemporary = error instanceof DiscoError && (error.retryable || error.code === "NO_LEADER");
 		if (isTemporary || logins.allows(address, failuresPerSecondMax)) throw error;
 

@@ -11,7 +11,7 @@ import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { elementEncoder } from "../../handler/shapes.ts";
 import { aclNotFound, aclOperation, requiredItem } from "./family.ts";
 
-/** `/v1/acl/policies` and `/v1/acl/policy/...` */
+/** `/v1/acl/policies` and `/v1/acl/policy/...` manage ACL policies. */
 export const aclPolicyRoutes: readonly Route[] = [
 	{
 		path: "/v1/acl/policies",

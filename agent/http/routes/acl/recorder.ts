@@ -4,7 +4,7 @@ import type { Authorizer, Need, Permission } from "../../../security/policy/inde
 /** Maximum number of names recorded per permission. A single request may check a million keys. */
 const namesMax = 10_000;
 
-/** The names for which a request checked one permission, split into allowed (`shown`) and denied (`hidden`). */
+/** The names for which a request checked one permission, split into allowed and denied names. */
 export interface PermissionChecks {
 	readonly permission: Need["permission"];
 	readonly shown: ReadonlySet<string>;
@@ -21,7 +21,7 @@ export class PermissionRecorder implements Authorizer {
 
 	readonly #records: boolean;
 
-	/** If `records` is false, only the last check is remembered. */
+	/** If `recordsAll` is false, only the last check is remembered. */
 	constructor(permissions: Authorizer, { records } = { records: true }) {
 		this.#permissions = permissions;
 		this.#records = records;
@@ -35,7 +35,10 @@ export class PermissionRecorder implements Authorizer {
 		return this.#check({ permission: "tree", name: prefix }, () => this.#permissions.allowsTree(prefix));
 	}
 
-	/** Returns the last check, which is the cause if the request was denied, and lets that check pass from now on. */
+	/**
+	 * Returns the last check and lets it pass from now on. Call this after a request was denied, because the last check
+	 * is then the one that failed. Returns undefined if there was no check, or if it has already been granted.
+	 */
 	grantLast(): Need | undefined {
 		const need = this.#last;
 		if (need === undefined || this.#granted.has(needKey(need))) return undefined;

@@ -10,7 +10,7 @@ import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { elementEncoder } from "../../handler/shapes.ts";
 import { aclOperation, requiredItem } from "./family.ts";
 
-/** `/v1/acl/roles` and `/v1/acl/role/...` */
+/** `/v1/acl/roles` and `/v1/acl/role/...` manage ACL roles. */
 export const aclRoleRoutes: readonly Route[] = [
 	{
 		path: "/v1/acl/roles",

@@ -19,7 +19,7 @@ const variablesBody = objectOf({ Name: text }, { ignoreUnknown: true });
 export const aclTemplatedPolicyRoutes: readonly Route[] = [
 	{
 		path: "/v1/acl/templated-policies",
-		about: { GET: { summary: "List templated policies by name" } },
+		about: { GET: { summary: "List templated policies, keyed by name" } },
 		methods: { GET: operation(list) },
 	},
 	{

@@ -16,7 +16,7 @@ import { expandedTokenJson, tokenToJson } from "./json.ts";
 
 const cloneSuffix = "/clone";
 
-/** `/v1/acl/tokens` and `/v1/acl/token/...` */
+/** `/v1/acl/tokens` and `/v1/acl/token/...` manage ACL tokens. */
 export const aclTokenRoutes: readonly Route[] = [
 	{
 		path: "/v1/acl/tokens",
@@ -38,7 +38,7 @@ export const aclTokenRoutes: readonly Route[] = [
 		about: {
 			GET: { summary: "Read a token", item: "accessor_id", query: ["blocking", "expanded"] },
 			PUT: {
-				summary: "Replace a token; /clone creates a new token with the same permissions",
+				summary: "Replace a token; append /clone to create a new token with the same permissions",
 				item: "accessor_id",
 				query: ["dc"],
 			},

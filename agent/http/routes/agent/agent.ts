@@ -15,7 +15,10 @@ import { filterReadable } from "./readable-entries.ts";
 
 const ownNode = (_request: ApiRequest, { config }: Context) => config.nodeName;
 
-/** The permission required for the information that `disco status` reads. The machine's own token is exempt. */
+/**
+ * The permission to read this agent's status, which `disco status` needs. The token that `disco cluster join` stored
+ * for the CLI on this machine is exempt: `of` returns undefined for it.
+ */
 export const readsOwnAgent = {
 	resource: "agent",
 	access: "read",
@@ -41,17 +44,17 @@ export const agentRoutes: readonly Route[] = [
 	{
 		path: "/v1/agent/members",
 		about: { GET: { summary: "List the members of the agent's pool", query: ["wan", "segment", "filter"] } },
-		methods: { GET: { permission: "filtered", handle: members } },
+		methods: { GET: { permission: "filtered", handle: listMembers } },
 	},
 	{
 		path: "/v1/agent/services",
-		about: { GET: { summary: "List the agent's services by ID", query: ["filter"] } },
-		methods: { GET: { permission: "filtered", handle: services } },
+		about: { GET: { summary: "List the agent's services, keyed by ID", query: ["filter"] } },
+		methods: { GET: { permission: "filtered", handle: listServices } },
 	},
 	{
 		path: "/v1/agent/checks",
-		about: { GET: { summary: "List the agent's checks by ID", query: ["filter"] } },
-		methods: { GET: { permission: "filtered", handle: checks } },
+		about: { GET: { summary: "List the agent's checks, keyed by ID", query: ["filter"] } },
+		methods: { GET: { permission: "filtered", handle: listChecks } },
 	},
 	{
 		path: "/v1/agent/maintenance",
@@ -108,26 +111,26 @@ export function agentLeaveRoute(leave: HttpServerOptions["leave"]): Route {
 	};
 }
 
-async function members(request: ApiRequest, { local, config, pool: gossip }: Context): Promise<Reply> {
-	const wan = request.query.has("wan") && request.query.first("wan") !== "";
+async function listMembers(request: ApiRequest, { local, config, pool }: Context): Promise<Reply> {
+	const isWan = request.query.has("wan") && request.query.first("wan") !== "";
 	const segment = request.query.first("segment") ?? "";
-	if (wan && segment !== "") throw badRequest("Cannot provide a segment with wan=true");
+	if (isWan && segment !== "") throw badRequest("Cannot provide a segment with wan=true");
 	if (segment !== "" && segment !== "_all") {
 		throw new DiscoError("SEGMENTS_UNSUPPORTED", "Network segments are not supported");
 	}
 
-	// Only servers are in the WAN pool.
-	if (wan && local.members()[0]?.tags["role"] !== "consul") return json(null);
-	const pool = wan ? (gossip?.wan?.members() ?? deriveWanMembers(local, config.datacenter)) : local.members();
+	// Only servers are in the WAN pool. The first member is this agent, and servers have the role `consul`.
+	if (isWan && local.members()[0]?.tags["role"] !== "consul") return json(null);
+	const members = isWan ? (pool?.wan?.members() ?? deriveWanMembers(local, config.datacenter)) : local.members();
 
-	const matching = await applyFilter(compileFilterParam(request, "member"), pool, memberJson);
+	const matching = await applyFilter(compileFilterParam(request, "member"), members, memberJson);
 	const { entries, headers } = filterReadable(request, matching, ({ name }) => ({ resource: "node", name }));
 	return json(entries.map(memberJson), headers);
 }
 
 /**
- * Returns the servers as the WAN pool would list them, with their WAN ports. Used by a server that is not in the WAN
- * pool.
+ * Returns this datacenter's servers as the WAN pool would list them, with their WAN ports. It is the fallback for a
+ * server that has no WAN pool.
  */
 function deriveWanMembers(local: LocalAgent, datacenter: string): AgentMemberRecord[] {
 	return local.members().flatMap((member) => {
@@ -162,26 +165,28 @@ function memberJson(member: AgentMemberRecord): Encodable {
 	};
 }
 
-async function services(request: ApiRequest, { local, config }: Context): Promise<Reply> {
+async function listServices(request: ApiRequest, { local, config }: Context): Promise<Reply> {
 	const filter = compileFilterParam(request, "agent-service");
 	const all = [...local.services()].sort(([a], [b]) => compareUtf8(a, b));
 	const shape = ([, service]: readonly [string, LocalService]) =>
 		agentServiceJson.shape({ content: service.content, datacenter: config.datacenter });
 
-	const { entries, headers } = filterReadable(request, await applyFilter(filter, all, shape), ([, { content }]) => ({
+	const matching = await applyFilter(filter, all, shape);
+	const { entries, headers } = filterReadable(request, matching, ([, { content }]) => ({
 		resource: "service",
 		name: content.service,
 	}));
 	return objectReply(entries, shape, headers);
 }
 
-async function checks(request: ApiRequest, { local, config }: Context): Promise<Reply> {
+async function listChecks(request: ApiRequest, { local, config }: Context): Promise<Reply> {
 	const filter = compileFilterParamLazily(request, "check");
 	const all = [...local.checks()].sort(([a], [b]) => compareUtf8(a, b));
 	const shape = ([, { current }]: readonly [string, LocalCheck]) =>
 		checkJson.shape(newRecord({ ...current, node: config.nodeName }));
 
-	const { entries, headers } = filterReadable(request, await applyFilter(filter, all, shape), ([, { current }]) =>
+	const matching = await applyFilter(filter, all, shape);
+	const { entries, headers } = filterReadable(request, matching, ([, { current }]) =>
 		current.serviceName === ""
 			? { resource: "node", name: config.nodeName }
 			: { resource: "service", name: current.serviceName },

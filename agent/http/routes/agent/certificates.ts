@@ -17,17 +17,18 @@ export const agentCertificatesRoutes: readonly Route[] = [
 		methods: {
 			GET: {
 				permission: readsOwnAgent,
-				handle: certificates,
+				handle: listCertificates,
 			},
 		},
 	},
 ];
 
-function certificates(_request: ApiRequest, { config, clock, ownCertificates }: Context): Reply {
+function listCertificates(_request: ApiRequest, { config, clock, ownCertificates }: Context): Reply {
 	const { criticalDays = criticalDaysDefault, warningDays = warningDaysDefault } = config.certificateDays ?? {};
 	const { rpc, https } = ownCertificates();
 
-	// RPC and HTTPS usually share one certificate, which is then listed once, under the name that Consul uses.
+	// RPC and HTTPS usually share one certificate, which is then listed once, under the name that Consul uses. If only
+	// HTTPS has a certificate, it takes that first entry too.
 	const named = [
 		{ id: "agent-tls", name: "Agent TLS Certificate", type: "agent", subtype: "server", pem: rpc ?? https },
 		{ id: "agent-https", name: "HTTPS Certificate", type: "agent", subtype: "https", pem: rpc && https },

@@ -16,7 +16,7 @@ import type { ApiRequest, Context, Operation, Route } from "../../handler/route.
 
 const updateBody = objectOf({ Status: text, Output: text, Namespace: anything, Partition: anything });
 
-/** `/v1/agent/check/...` */
+/** `/v1/agent/check/...` registers this agent's checks, and updates the status of its TTL checks. */
 export const agentCheckRoutes: readonly Route[] = [
 	{
 		path: "/v1/agent/check/register",
@@ -69,6 +69,8 @@ async function register(request: ApiRequest, context: Context): Promise<Reply> {
 
 	assertScriptsAllowed(plan, rules);
 	authorizeWrite(request, context, service?.service ?? "");
+
+	// A check with the same ID is replaced, which requires permission for that check too.
 	const replaced = context.local.checks().get(plan.content.checkId);
 	if (replaced !== undefined) authorizeWrite(request, context, replaced.registered.content.serviceName);
 

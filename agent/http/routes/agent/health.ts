@@ -8,7 +8,7 @@ import { json, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { bareCheckJson } from "../../handler/shapes.ts";
 
-/** `/v1/agent/health/service/...` tells load balancers, through the status code, whether a local service is healthy. */
+/** `/v1/agent/health/service/...` reports the health of a local service through the status code, for load balancers. */
 export const agentHealthRoutes: readonly Route[] = [
 	{
 		path: "/v1/agent/health/service/id/",
@@ -101,7 +101,9 @@ function worstHealth(all: readonly AggregatedHealth[]): AggregatedHealth {
 	);
 }
 
-/** Returns the health as text or JSON, as the client requested. In both cases, a header contains the reason. */
+/**
+ * Returns `text` or the JSON `body`, whichever format the client requested. In both cases, a header contains `reason`.
+ */
 function healthReply(request: ApiRequest, status: number, reason: string, text: string, body: Encodable): Reply {
 	const headers = { "X-Consul-Reason": reason };
 	const wantsText = request.query.first("format") === "text" || (request.headers.accept ?? "").includes("text/plain");

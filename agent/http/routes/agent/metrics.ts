@@ -34,11 +34,11 @@ export function agentMetricsRoutes(options: MetricsOptions): readonly Route[] {
 					permission: { resource: "agent", access: "read", of: (_request, { config }) => config.nodeName },
 					handle: (request, { config }) => {
 						const format = request.query.first("format");
-						// Consul ignores all other formats.
+						// Consul ignores all formats except `prometheus`, so `-compat` does too.
 						if (format === "prometheus" || (format === "openmetrics" && !config.compat)) return asText(options, format);
 
-						// As in Consul, content negotiation selects the older Prometheus format, because counters have different
-						// names in OpenMetrics.
+						// As in Consul, an `Accept` header always selects the older Prometheus format, even if it prefers
+						// OpenMetrics, because counters have different names in OpenMetrics.
 						return acceptsText(request.headers.accept ?? "") ? asText(options, "prometheus") : asJson(options);
 					},
 				},
@@ -76,6 +76,7 @@ function asText(options: MetricsOptions, format: TextFormat): Reply {
 	if (!isEnabled) return plainText(415, "Prometheus is not enabled since its retention time is not positive");
 
 	const report = visibleReport(options);
+	// Also list the metrics that have no values yet.
 	const unused = unusedFamilies(report, prefix).filter(({ path = "" }) => options.isShown?.(path) ?? true);
 	const families = [
 		...reportToFamilies(report, prefix),
@@ -120,6 +121,7 @@ function formatTimestamp(ms: number): string {
 
 function aggregateJson(each: Aggregate, prefix: string, { intervalSeconds }: MetricsReport): Encodable {
 	const { count, sum, sumSquares } = each;
+	// The sample variance, computed from the running sums.
 	const variance = count < 2 ? 0 : (count * sumSquares - sum * sum) / (count * (count - 1));
 
 	return {

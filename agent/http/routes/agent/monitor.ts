@@ -22,7 +22,7 @@ export const agentMonitorRoutes: readonly Route[] = [
 	},
 ];
 
-/** How often the client's permission is checked again. */
+/** Minimum interval between checks that the client's token is still allowed to read the log. */
 const checkEveryMs = 1_000;
 
 function monitor(request: ApiRequest, { logger, clock }: Context): Reply {

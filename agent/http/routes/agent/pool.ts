@@ -3,7 +3,7 @@ import type { LocalAgent, MemberPool, WanPool } from "../../../local/index.ts";
 import { empty, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 
-/** `/v1/agent/join/ADDR` and `/v1/agent/force-leave/NODE`. */
+/** `/v1/agent/join/ADDR` and `/v1/agent/force-leave/NODE` change the membership of the gossip pool. */
 export const agentPoolRoutes: readonly Route[] = [
 	{
 		path: "/v1/agent/join/",
@@ -33,7 +33,7 @@ async function join({ item, query }: ApiRequest, { local, pool }: Context): Prom
 		return empty();
 	}
 
-	// If the agent is asked to join itself, there is nothing to do.
+	// The first member is this agent. If that is the address to join, there is nothing to do.
 	const [self] = local.members();
 	if (self !== undefined && isMemberAddress(item, self)) return empty();
 
@@ -61,6 +61,7 @@ function wanPool(
 	notServerMessage: string,
 ): WanPool {
 	const [self] = local.members();
+	// Servers have the role `consul`.
 	if (self?.tags["role"] !== "consul") throw new DiscoError("WAN_POOL_MISSING", notServerMessage);
 	if (pool?.wan !== undefined) return pool.wan;
 	throw new DiscoError("WAN_POOL_MISSING", "this server is not in the WAN pool, because ports.serf_wan is disabled");

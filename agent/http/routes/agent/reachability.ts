@@ -6,7 +6,7 @@ import { json, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { memberStatusNumbers } from "./agent.ts";
 
-/** Maximum time to wait for replies. Later replies would be useless. */
+/** Maximum value of `?timeout`, which is how long to wait for replies. */
 const timeoutMsMax = 5 * 60_000;
 
 /** `/v1/agent/reachability` (disco only) sends a gossip message to every member and reports which ones reply. */

@@ -2,9 +2,11 @@ import { allowAll, type Resource } from "../../../security/policy/index.ts";
 import type { ApiRequest } from "../../handler/route.ts";
 
 /**
- * Filters out the agent's entries that the caller may not read. `protectedBy` returns the resource whose rules apply to
- * an entry. If the caller has a token, the returned headers report that entries were removed. Apply `?filter=` first,
- * so that the headers do not reveal hidden entries that do not match the filter.
+ * Removes the entries (services, checks or members) that the caller may not read. `protectedBy` returns the resource
+ * whose ACL rules apply to an entry. If the caller has a token, the returned headers report whether entries were
+ * removed.
+ *
+ * Apply `?filter=` before calling this, so that the headers refer only to hidden entries that match the filter.
  */
 export function filterReadable<Entry>(
 	request: ApiRequest,

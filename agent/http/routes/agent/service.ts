@@ -21,7 +21,7 @@ import { empty, json, plainText, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { drainReason } from "../drain-reason.ts";
 
-/** `/v1/agent/service/...` */
+/** `/v1/agent/service/...` registers, reads and removes the services of this agent. */
 export const agentServiceRoutes: readonly Route[] = [
 	{
 		path: "/v1/agent/service/register",
@@ -150,7 +150,9 @@ async function maintenance(request: ApiRequest, { local }: Context): Promise<Rep
 	return empty();
 }
 
-/** Returns Consul's 404 text, which helps because users often pass the name instead of the ID. */
+/**
+ * Returns the 404 response with Consul's text, whose hint helps because users often pass the name instead of the ID.
+ */
 function unknownService(id: string): Reply {
 	return plainText(
 		404,
@@ -197,6 +199,9 @@ function waitForLocalChange({ local, clock }: Context, remainingMs: number, sign
 	});
 }
 
+/**
+ * Returns a hash of the service's definition. Local services have no index, so blocking queries use this hash instead.
+ */
 function contentHash(service: LocalService, datacenter: string): string {
 	return createHash("sha256")
 		.update(encodeJson(agentServiceJson.shape({ content: service.content, datacenter })))

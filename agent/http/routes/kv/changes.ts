@@ -12,7 +12,7 @@ import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { parseInTurn } from "../../wire/large-body.ts";
 import { requireKvMethod } from "../families.ts";
 
-const names = listOf(text);
+const namesBody = listOf(text);
 
 /** `/v1/disco/kv-...` changes several keys atomically: either all changes are applied at one index, or none is. */
 export function discoKvChangeRoutes(valueBytesMax: number): readonly Route[] {
@@ -44,7 +44,7 @@ export function discoKvChangeRoutes(valueBytesMax: number): readonly Route[] {
 		{
 			path: "/v1/disco/kv-delete",
 			about: { PUT: { summary: "Delete keys, and prefixes with everything under them", query: common } },
-			methods: { PUT: { ...changeOperation(parseDelete), body: names } },
+			methods: { PUT: { ...changeOperation(parseDelete), body: namesBody } },
 		},
 		{
 			path: "/v1/disco/kv-undo",
@@ -106,7 +106,7 @@ async function parseImport(request: ApiRequest, context: Context, valueBytesMax:
 }
 
 function parseDelete(request: ApiRequest): KvChange {
-	return { kind: "delete", names: decodeBody(jsonBody(request), names) };
+	return { kind: "delete", names: decodeBody(jsonBody(request), namesBody) };
 }
 
 function parseUndo({ query }: ApiRequest): KvChange {

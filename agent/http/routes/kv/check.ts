@@ -27,6 +27,7 @@ export function discoKvCheckRoutes(valueBytesMax: number): readonly Route[] {
 }
 
 async function check({ query, body }: ApiRequest, { clock }: Context): Promise<Reply> {
+	// Load the parsers on first use, to keep them out of the agent's startup.
 	const { findSyntaxError, syntaxes } = await import("./syntax/index.ts");
 	const syntax = syntaxes.find((name) => name === query.first("as"));
 	if (syntax === undefined)

@@ -57,6 +57,7 @@ function parseLimit(text: string | undefined): number {
 }
 
 function entryJson(entry: KvPageEntry) {
+	// An entry with a count is a sub-prefix rather than a key.
 	if ("count" in entry) return { Name: entry.name, Count: entry.count };
 
 	const { name, sizeBytes, flags, session, modifyIndex, line } = entry;

@@ -52,7 +52,10 @@ const encodeRecord = recordEncoder(keyJson);
 const recordKey = (record: KvRecord) => record.key;
 const encodeKey = (name: string) => encodeJson(name);
 
-/** A value can contain anything, so browsers must not render it as a page. Consul sends the same two headers. */
+/**
+ * Headers for `?raw`. A value can contain anything, including scripts, so browsers must not render it as a page. Consul
+ * sends the same two headers.
+ */
 const rawHeaders = { "X-Content-Type-Options": "nosniff", "Content-Security-Policy": "sandbox" };
 
 function get(request: ApiRequest, context: Context): Promise<Reply> {
@@ -80,8 +83,8 @@ async function getOne(request: ApiRequest, context: Context): Promise<Reply> {
 		};
 	}
 
-	// This response is not shared between clients. For a single key, looking up the encoded bytes costs as much as
-	// encoding them again, and caching them uses memory.
+	// The reply has no `shared` option, so its encoded bytes are not cached. For a single key, looking them up would cost
+	// as much as encoding them again, and would use memory too.
 	return jsonList([record], encodeRecord, { headers, keyOf: recordKey });
 }
 
@@ -97,19 +100,20 @@ async function getList(request: ApiRequest, context: Context): Promise<Reply> {
 async function getKeys(request: ApiRequest, context: Context): Promise<Reply> {
 	const { query } = request;
 	const prefix = keyName(request, context);
+	// Consul also accepts the misspelling `seperator`.
 	const separator = query.first("separator") || query.first("seperator") || "";
 
 	const response = await context.endpoints.kv.keys(prefix, separator, readOptions(request));
 	const headers = indexHeaders(response);
 	const { value } = response;
+	// As in Consul, an unknown prefix returns 404, but an empty store returns an empty list.
 	if (value.length === 0 && prefix !== "") return empty(404, headers);
 	return jsonList(value, encodeKey, { headers, keyOf: (name) => name, shared: { source: value, view: "keys" } });
 }
 
 async function put(request: ApiRequest, context: Context): Promise<Reply> {
 	const { query } = request;
-	// Read parameters have no effect on a write, but Consul rejects invalid ones, so validate them. The same applies to
-	// DELETE.
+	// Read parameters have no effect on a write, but Consul rejects invalid ones, so parse them just for validation.
 	readOptions(request);
 	rejectConflicts(request, ["acquire", "cas", "release"]);
 
@@ -142,6 +146,7 @@ function requiredSession({ query }: ApiRequest, parameter: "acquire" | "release"
 
 async function remove(request: ApiRequest, context: Context): Promise<Reply> {
 	const { query } = request;
+	// As in `put`, this only validates the read parameters.
 	readOptions(request);
 	rejectConflicts(request, ["cas", "recurse"]);
 

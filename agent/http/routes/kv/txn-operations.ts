@@ -29,6 +29,7 @@ import { badRequest } from "../../handler/failures.ts";
 /** Decodes base64 (RFC 4648 section 4) like Go: padding is required, and line breaks are ignored. */
 const bytes: Decoder<Uint8Array> = withSchema({ type: "string", description: "base64" }, (value, field) => {
 	const given = text(value, field);
+	// Fast path for valid input without line breaks.
 	if (given.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(given)) return Buffer.from(given, "base64");
 
 	const encoded = given.replace(/[\r\n]/g, "");
@@ -77,10 +78,7 @@ const operationObject = objectOf({
 	Check: objectOf({ Verb: text, Check: withIndex(checkInput) }),
 });
 
-/**
- * Decodes a record that a client has read and sends back: its fields, plus its `ModifyIndex` for conditional
- * operations.
- */
+/** Extends a record's decoder so that it also returns the `ModifyIndex`, which check-and-set operations compare. */
 function withIndex<Fields>(decode: Decoder<Fields>): Decoder<{ readonly fields: Fields; readonly index: number }> {
 	return withSchema(schemaOf(decode), (value, field) => ({
 		fields: decode(value, field),
@@ -92,8 +90,8 @@ function withIndex<Fields>(decode: Decoder<Fields>): Decoder<{ readonly fields: 
 export const operationList = listOf(operationObject);
 
 /**
- * Parses the body of `PUT /v1/txn`, checking only its structure. A missing field fails that operation later, not the
- * whole request. Fails with 400 (`HTTP_BAD_REQUEST`).
+ * Parses the body of `PUT /v1/txn`, and fails with 400 (`HTTP_BAD_REQUEST`) if its structure is invalid. Missing fields
+ * are not an error here; they are reported later as errors of the individual operation.
  */
 export function parseTxn(body: JsonBody, datacenter: string): readonly TxnOperation[] {
 	// `null` is a transaction without operations, as in Go.
@@ -104,7 +102,8 @@ export function parseTxn(body: JsonBody, datacenter: string): readonly TxnOperat
 }
 
 /**
- * Converts the decoded fields to an operation. Returns undefined for an entry without one, which Consul also ignores.
+ * Converts one decoded list entry to an operation. Returns undefined for an entry that has none of the four keys,
+ * because Consul ignores those.
  */
 function toOperation(
 	{ KV: kv, Node: node, Service: service, Check: check }: ReturnType<typeof operationObject>,

@@ -21,7 +21,10 @@ import { operationList, parseTxn } from "./txn-operations.ts";
 /** Maximum number of operations in one transaction (64 before Consul 1.13). */
 const operationsMax = 128;
 
-/** `/v1/txn`. Its body limit is at least as large as the limit for a KV value. */
+/**
+ * `/v1/txn` runs several operations atomically. The caller passes a body limit that is at least the limit for a KV
+ * value.
+ */
 export function txnRoutes(bodyBytesMax: number): readonly Route[] {
 	return [
 		{
@@ -46,7 +49,7 @@ async function run(request: ApiRequest, context: Context): Promise<Reply> {
 	const outcome = await requireFamily(context.endpoints, "txn").run(operations, txnOptions(request, operations));
 	const headers = outcome.readOnly ? readHeaders(outcome) : {};
 	const meta = outcome.readOnly ? readBodyFields(outcome, "") : {};
-	// If the request was rejected before anything was read, there is no index.
+	// A read-only transaction without a known leader was rejected before it read anything, so it reports index 0.
 	const index = outcome.readOnly && !outcome.knownLeader ? { Index: 0 } : {};
 
 	if (outcome.errors.length > 0) return json({ ...errorsJson(outcome.errors), ...meta, ...index }, headers, 409);
@@ -67,10 +70,11 @@ function encodeWriteResults(results: readonly TxnResult[], pretty: boolean): str
 	return `"Results":[${texts.join()}],"Errors":null`;
 }
 
+/** Returns the key's record, without its value unless the operation returns that. */
 function keyForResponse({ record, withValue }: TxnResult & { readonly kind: "kv" }) {
 	if (withValue) return record;
 
-	// Spreading a frozen record is slow.
+	// List the fields explicitly, because spreading a frozen record is slow.
 	const { key, flags, lockIndex, session, createIndex, modifyIndex } = record;
 	const withoutValue = { key, value: null, flags, lockIndex, createIndex, modifyIndex };
 	return session === undefined ? withoutValue : { ...withoutValue, session };
@@ -111,7 +115,10 @@ function txnOptions(request: ApiRequest, operations: readonly TxnOperation[]): R
 
 const nonBlockingRead = { consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
 
-/** Returns a service including its service mesh fields, even if they are empty, because Go clients compare them. */
+/**
+ * Returns a service with its service mesh fields, even if they are empty, because Go clients expect them when they
+ * compare results.
+ */
 function serviceResultJson(service: ServiceRecord): Encodable {
 	const { CreateIndex, ModifyIndex, ...fields } = bareServiceJson(service);
 	return {

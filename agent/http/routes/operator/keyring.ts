@@ -33,12 +33,14 @@ const operations = { GET: "list-keys", POST: "install-key", PUT: "use-key", DELE
 function operation(method: keyof typeof operations): Operation {
 	const access = method === "GET" ? "read" : "write";
 	return {
-		// An agent without encryption handles the request locally, so the permission is checked here.
+		// The endpoint checks the token too, but an agent without encryption never calls it, so the permission is also
+		// checked here.
 		permission: {
 			resource: "keyring",
 			access,
 			of: (request) => {
-				// Like Consul, report invalid parameters even to clients that lack the permission.
+				// Validate the parameters before the permission is checked, because Consul reports them even to unauthorized
+				// clients.
 				checkParameters(request);
 				return "";
 			},
@@ -131,7 +133,10 @@ function checkParameters({ query }: ApiRequest): number {
 	return Number(relayFactor);
 }
 
-/** Returns the error for an agent without encryption. As in Consul, it is reported once for each pool. */
+/**
+ * Returns the error for an agent without encryption. It imitates Consul's text, which reports the failure once for the
+ * WAN pool and once for the LAN pool.
+ */
 function notEncrypted({ config }: Context, reason: string): DiscoError {
 	const { nodeName, datacenter } = config;
 	return new DiscoError(

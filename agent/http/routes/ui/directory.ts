@@ -30,13 +30,14 @@ const contentTypes: Readonly<Record<string, string>> = {
 const headers = { "X-Content-Type-Options": "nosniff", "Cache-Control": "no-cache" };
 
 /**
- * Serves a custom directory (`ui_config.dir`) instead of disco's web UI. Paths that match no file get `index.html`. The
- * files are read on every request, so changes are visible immediately.
+ * Serves a custom directory (`ui_config.dir`) instead of disco's web UI. Paths that match no file return `index.html`.
+ * The files are read on every request, so changes are visible immediately.
  */
 export function uiDirRoutes(ui: UiOptions, options: HttpServerOptions): readonly Route[] {
 	const { dir, contentPath } = ui;
 
 	const handle = async ({ item }: ApiRequest): Promise<Reply> => {
+		// A UI at the root would otherwise serve its page for mistyped API paths.
 		if (contentPath === "/" && item.startsWith("v1/")) return plainText(404, "Not a recognized HTTP API endpoint\n");
 
 		try {

@@ -3,6 +3,14 @@ import { type Encodable, encodeJson } from "../../../../lib/json/index.ts";
 /** Values for the expressions in `index.html`. Missing names count as false. */
 export type PageData = Readonly<Record<string, Encodable>>;
 
+/**
+ * A parsed section of the page:
+ *
+ * - `text`: literal text.
+ * - `value`: `{{.Name}}`, or `{{.}}` if `name` is empty.
+ * - `json`: `{{jsonEncode .}}`.
+ * - `if`, `range`: a block, with its body up to `{{end}}`.
+ */
 type Piece =
 	| { readonly kind: "text"; readonly text: string }
 	| { readonly kind: "value"; readonly name: string }
@@ -17,6 +25,8 @@ const expression = /\{\{-?\s*(.*?)\s*-?\}\}/;
  * may be part of the page's text.
  */
 export function renderPage(html: string, data: PageData): string {
+	// The pattern has a capture group, so `parts` alternates between text and the code inside `{{ }}`. `originals` holds
+	// each expression together with its braces.
 	const parts = html.split(new RegExp(expression, "g"));
 	const originals = html.match(new RegExp(expression, "g")) ?? [];
 	let at = 0;

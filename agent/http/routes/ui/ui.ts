@@ -38,7 +38,10 @@ const assetHeaders = {
 	Vary: "Accept-Encoding",
 };
 
-/** The content codings in which each file is precompressed, with their file extensions. The smallest comes first. */
+/**
+ * The content encodings in which each file is precompressed, with their file extensions. The one that compresses best
+ * comes first.
+ */
 const codings = [
 	["br", "br"],
 	["gzip", "gz"],
@@ -50,8 +53,8 @@ interface UiFiles {
 }
 
 /**
- * Serves the web UI. Its files are under `assets/`. Every other path gets the page, even if it looks like a file name,
- * because service names may contain dots.
+ * Serves the web UI. Its scripts and styles are under `assets/`. Every other path returns the HTML page, even if it
+ * looks like a file name, because service names may contain dots.
  */
 export function uiRoutes(
 	{ dir, contentPath, isReadOnly, dashboards = {} }: UiOptions,
@@ -59,6 +62,7 @@ export function uiRoutes(
 ): readonly Route[] {
 	const restrictions = createRestrictions(options.config);
 
+	// Returns why the UI is read-only for this client, or an empty string if the client may write.
 	const readOnlyReason = (address: string, visitor: string | undefined): string => {
 		if (isReadOnly) return "The agent's configuration makes this UI read-only (ui_config.read_only).";
 		if (restrictions.checkWrite(address, visitor) === undefined) return "";
@@ -68,6 +72,7 @@ export function uiRoutes(
 	let reading: Promise<UiFiles> | undefined;
 	const handle = async (request: ApiRequest): Promise<Reply> => {
 		const { item, url, headers } = request;
+		// A UI at the root would otherwise serve its page for mistyped API paths.
 		if (contentPath === "/" && item.startsWith("v1/")) return plainText(404, "Not a recognized HTTP API endpoint\n");
 
 		reading ??= readFiles(dir);
@@ -75,6 +80,7 @@ export function uiRoutes(
 		try {
 			files = await reading;
 		} catch (error) {
+			// Do not cache the failure, so that the next request tries again.
 			reading = undefined;
 			return plainText(500, `Failed to read the files of the web UI: ${errorMessage(error)}. Run npm run build.\n`);
 		}
@@ -109,8 +115,8 @@ export function devRoutes(devStatus: () => unknown): readonly Route[] {
 }
 
 /**
- * Returns the settings that agent/ui/settings.ts reads. If ACLs are enabled, the page reveals neither the node name nor
- * the version.
+ * Returns the settings that agent/ui/settings.ts reads. The page is served without a token, so if ACLs are enabled, it
+ * reveals neither the node name nor the version.
  */
 function pageSettings(contentPath: string, { config, permissions, devStatus }: HttpServerOptions): object {
 	const acls = permissions !== undefined;

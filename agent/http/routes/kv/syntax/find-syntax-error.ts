@@ -16,8 +16,8 @@ export interface SyntaxProblem {
 }
 
 /**
- * Returns the first syntax error in a text, or undefined if the text is valid. Only HCL is slow enough to be parsed in
- * steps.
+ * Returns the first syntax error in a text, or undefined if the text is valid. This is a generator so that the HCL
+ * parser, the only slow one, can yield to the event loop.
  */
 export function* findSyntaxError(text: string, syntax: Syntax): Steps<SyntaxProblem | undefined> {
 	switch (syntax) {
@@ -39,7 +39,10 @@ export function* findSyntaxError(text: string, syntax: Syntax): Steps<SyntaxProb
 	}
 }
 
-/** The HCL parser starts its messages with the file name, line and column. */
+/**
+ * The file name that is passed to the HCL parser. The parser starts its messages with this name, the line and the
+ * column.
+ */
 const file = "text";
 const position = new RegExp(`^${file}:(\\d+):(\\d+): `);
 
@@ -62,8 +65,8 @@ function toSyntaxProblem(text: string, error: unknown): SyntaxProblem {
 }
 
 /**
- * Converts an error of the TOML package, which counts columns in UTF-16 units and appends an excerpt of the text to its
- * message.
+ * Converts an error from the TOML package. That package counts columns in UTF-16 units instead of characters, and
+ * appends an excerpt of the text to its message, which is removed here.
  */
 function tomlProblem(text: string, { line, column, message }: TomlError): SyntaxProblem {
 	const before = (text.split("\n")[line - 1] ?? "").slice(0, column - 1);
