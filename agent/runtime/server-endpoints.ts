@@ -71,7 +71,7 @@ interface ServerEndpointsOptions {
 	readonly eventAudience?: EventAudience;
 	/** Sends a user event that was fired here to the other agents; absent without gossip. */
 	readonly sendEvent?: (event: UserEvent) => void;
-	/** See the `sendElsewhere` option of `eventEndpoints`. */
+	/** Forwards a user event that is addressed to another datacenter. */
 	readonly sendEventElsewhere?: (event: UserEvent, options: WriteOptions) => Promise<void>;
 	/** If absent, the operator endpoints are not created. */
 	readonly serverPool?: ServerPool;
@@ -83,20 +83,23 @@ interface ServerEndpointsOptions {
 	readonly logger?: Logger;
 	/** Absent while ACLs are off. */
 	readonly acl?: AclSettings;
-	/** Receives a function that creates the ACL endpoints later, for a server that starts with ACLs off. */
+	/**
+	 * Called once with a function that creates the ACL endpoints, so that a server that starts with ACLs off can turn
+	 * them on later.
+	 */
 	readonly offerAcl?: (open: (settings: AclSettings) => AclEndpoints) => void;
-	/** Returns undefined if the cluster does not have its own CA. */
+	/** Returns the settings for admitting new agents, or undefined if the cluster does not have its own CA. */
 	readonly enrollment?: () => EnrollmentSettings | undefined;
 	/** The minimum session TTL. The default is in `session.ts`. */
 	readonly sessionTtlMinMs?: number;
 	/** The maximum number of blocking queries that may wait at the same time. The default is in `blocking-query.ts`. */
 	readonly waitersMax?: number;
-	/** Keeps instances in query results while most of a service's instances are failing. Off if absent. */
+	/** Keeps a service's last healthy instances in query results when most of its instances fail. Off if absent. */
 	readonly protection?: Protection;
 	/** Rejects writes that would exceed the state's quota. If absent, all writes are accepted. */
 	readonly quota?: StateQuota | undefined;
 	readonly timeWrite?: WriteTimer;
-	/** Receives a function that returns the number of waiting blocking queries. */
+	/** Called once with a function that counts the waiting blocking queries, for use in a metric. */
 	readonly offerWaiting?: (waiting: () => number) => void;
 }
 
@@ -128,12 +131,17 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 			return { index, value, knownLeader, lastContactMs };
 		},
 
+		// The synchronous fast path. It returns undefined whenever the read would have to wait or fail, and the caller then
+		// falls back to `read`.
 		readNow({ datacenter: requested, consistency }, query) {
-			if (consistency === "consistent" || (requested !== "" && requested !== datacenter)) return undefined;
+			const isOtherDatacenter = requested !== "" && requested !== datacenter;
+			if (consistency === "consistent" || isOtherDatacenter) return undefined;
 
 			const { knownLeader, lastContactMs, isLeaseOver = false } = log.state();
-			const needsLeader = consistency !== "stale";
-			if (needsLeader && (!knownLeader || isLeaseOver || options.leadership?.leads() === false)) return undefined;
+			if (consistency !== "stale") {
+				const isUnconfirmedLeader = !knownLeader || isLeaseOver || options.leadership?.leads() === false;
+				if (isUnconfirmedLeader) return undefined;
+			}
 
 			const result = query(undefined);
 			return result instanceof Promise
@@ -154,6 +162,7 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 			const elapsedMs = options.clock.monotonicMs() - startedMs;
 
 			options.timeWrite?.(command.kind, elapsedMs);
+			// Remember when catalog changes were committed, so that their propagation to consumers can be traced.
 			if (command.kind === "register" || command.kind === "deregister") {
 				const endMs = options.clock.nowMs();
 				commits.add(index, endMs - elapsedMs, endMs);
@@ -163,6 +172,7 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 			return { index, result };
 		},
 
+		// Checks that this server is the leader of the requested datacenter, for requests that do not read the state.
 		async admit(request) {
 			requireDatacenter(request, datacenter);
 			await requireConsistency({ consistency: "default", ...request }, options);
@@ -188,6 +198,7 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 	if (options.acl !== undefined) openAcl(options.acl);
 	options.offerAcl?.(openAcl);
 
+	// These are getters because both values can appear after startup, when a running cluster is secured.
 	const enrollment = {
 		get settings() {
 			return options.enrollment?.();
@@ -308,11 +319,13 @@ function requireConsistency(
 }
 
 /**
- * Throws unless this server is an established leader, because a new leader knows the size of the state only after it
- * has applied its predecessor's entries. A stopped log is left to report its own error.
+ * Throws unless this server is an established leader. The quota check needs the size of the state, which a new leader
+ * knows only after it has applied its predecessor's entries. If the log has stopped or failed, this does not throw, so
+ * that the write fails with the log's more specific error.
  */
 function requireCurrentSize({ log, leadership }: Pick<ServerEndpointsOptions, "log" | "leadership">): void {
 	if (leadership?.leads() !== false) return;
+
 	const { role } = log.state();
 	if (role !== "stopped" && role !== "failed") requireLeadership(leadership);
 }

@@ -16,8 +16,8 @@ interface PortServices {
 }
 
 /**
- * Opens the server port. Returns undefined if the port is disabled and not needed, or in dev mode if it is already in
- * use.
+ * Opens the port on which this server accepts RPC, Raft, gRPC and join requests from other agents. Returns undefined if
+ * the port is disabled on a single server, or in dev mode if the port is already in use.
  */
 export async function openServerPort(
 	{ config, active, pool, network, rpcTls, queue, metrics, clock, logger }: ServerDependencies,

@@ -29,8 +29,8 @@ import { openServerPort } from "./server-port.ts";
 import { openEngine, type StateEngine } from "./state-engine.ts";
 
 /**
- * The longest time that a follower waits for a new token to be replicated before it responds to the request that
- * created the token.
+ * A follower that forwards the creation of a token waits until the token has been replicated back, so that the caller
+ * can use it immediately. This is the longest that it waits.
  */
 const aclStoredMsMax = 1_000;
 /** The timeout for fetching another server's time. */
@@ -44,25 +44,34 @@ export interface RunningServer extends ServerCore {
 	unguarded(): Endpoints;
 	/** Resolves the permissions of tokens; undefined while ACLs are off. */
 	readonly permissions: ServerPermissions | undefined;
-	/** Applies the access control settings of a new configuration, and starts admitting agents if it has an identity. */
+	/**
+	 * Applies the access control settings of a new configuration. If the configuration includes a cluster identity, the
+	 * server also starts admitting new agents.
+	 */
 	replaceAccess(config: RuntimeConfig): void;
 	/** Calls `changed` after each call to `replaceAccess`. */
 	onAccess(changed: () => void): void;
 	/** Creates a token with full permissions, unless it already exists. */
 	addManagementToken(secretId: string): Promise<void>;
-	/** Applies `kv_history`. If the server has a replicated log, only the leader does this. */
+	/**
+	 * Writes the `kv_history` setting (which keys keep their previous values) to the state. With a replicated log, only
+	 * the leader does this.
+	 */
 	keepHistory(): Promise<void>;
 	/** Starts the components that need the gossip pool. */
 	poolOpened(pool: LanPool): void;
-	/** Sets the function that explains ACL decisions to client agents. Until it is set, they get an error. */
+	/**
+	 * Sets the function that explains ACL decisions to client agents. Until it is set, their requests for an explanation
+	 * fail.
+	 */
 	explainWith(explain: Explain): void;
 	/** Keeps serving requests for a while, so that the other agents have time to learn that this server is leaving. */
 	drain(): Promise<void>;
 }
 
 /**
- * Opens the state and the server port. Fails with `LOG_*`, `PEERS_INVALID`, `ADDRESS_IN_USE` or
- * `ADDRESS_NOT_AVAILABLE`.
+ * Starts the server components of an agent: loads the state, creates the endpoints and opens the server port. Fails
+ * with `LOG_*`, `PEERS_INVALID`, `ADDRESS_IN_USE` or `ADDRESS_NOT_AVAILABLE`.
  */
 export async function startServer(deps: ServerDependencies): Promise<RunningServer> {
 	const { config, tokens, clock, metrics, logger, opened } = deps;
@@ -151,6 +160,8 @@ type Self = Pick<Server, "id" | "address">;
 async function startEngine(deps: ServerDependencies, self: Self): Promise<StateEngine> {
 	const { config, nodeId, network, logger, opened } = deps;
 	const hasLog = !config.dev && config.dataDir !== "" && config.engine === undefined;
+	// If the log is stored in the data directory, check that the directory is consistent with the previous run, for
+	// example that the log has not been lost.
 	const ownLog = hasLog ? await requireLog(config.dataDir, { ...config, nodeId }) : undefined;
 
 	const engine = await openEngine(config, self, {
@@ -173,6 +184,7 @@ async function startEngine(deps: ServerDependencies, self: Self): Promise<StateE
 	return engine;
 }
 
+/** Opens the components that the endpoints depend on: cluster membership, other datacenters and the quota. */
 function openCore(
 	deps: ServerDependencies,
 	{
@@ -214,8 +226,8 @@ function openCore(
 }
 
 /**
- * Accepts certificates signed by the cluster's CA, and hands leadership to a server that can sign them if this one
- * cannot.
+ * Sets up the server's CA duties. A leader without the CA key transfers leadership to a server that has it. With
+ * `auto_encrypt.allow_tls`, the server also accepts client certificates that its datacenter's CA has signed.
  */
 function followIdentities(deps: ServerDependencies, { engine, cluster }: ServerCore): void {
 	const { config, clock, logger, opened } = deps;
@@ -239,6 +251,7 @@ function followIdentities(deps: ServerDependencies, { engine, cluster }: ServerC
 	}
 }
 
+/** Writes the CA and the first tokens of a new cluster to the state. Does nothing while ACLs are off. */
 function foundClusterIfAclsOn(
 	config: RuntimeConfig,
 	{
@@ -304,7 +317,8 @@ function forwardToLeader(
 	{ config, network, clock, random, logger, opened }: ServerDependencies,
 	{ own, cluster, store }: { readonly own: GuardedEndpoints; readonly cluster: Cluster; readonly store: StateStore },
 ): GuardedEndpoints {
-	// The primary datacenter's indexes are meaningless in other datacenters.
+	// A follower can wait for a new token to arrive only in the primary datacenter, because the token's index refers to
+	// the primary's log.
 	const isPrimary = config.primaryDatacenter === config.datacenter;
 
 	const forwarding = createForwardingEndpoints({

@@ -7,11 +7,12 @@ import type { RunningAgent } from "./start-agent.ts";
 const leaveMsMax = 15_000;
 
 /**
- * Waits until the agent is stopped by a signal or leaves the pool, and returns the exit code. SIGHUP reloads the
+ * Waits until the agent is stopped by a signal or leaves the gossip pool, and returns the exit code. SIGHUP reloads the
  * configuration. A second SIGINT or SIGTERM stops the agent immediately.
  *
- * The code is 0 after a leave and after SIGTERM, because service managers report any other code as a failure. It is 1
- * after SIGINT without a leave. With `-compat`, it is 1 after every stop without a leave, as in Consul.
+ * The exit code is 0 after leaving the pool. It is also 0 after SIGTERM, because service managers report any other code
+ * as a failure. It is 1 if SIGINT stops the agent without leaving the pool. With `-compat`, it is 1 whenever the agent
+ * stops without leaving, as in Consul.
  */
 export async function runUntilStopped(
 	agent: RunningAgent,
@@ -31,27 +32,29 @@ export async function runUntilStopped(
 	process.on("SIGPIPE", ignore);
 
 	try {
-		const first = await Promise.race([
+		const trigger = await Promise.race([
 			signals.next(),
 			agent.left.then(() => "left" as const),
 			agent.gaveUp.then(() => "gave up" as const),
 		]);
-		if (first === "left") return 0;
-		if (first === "gave up") {
+		if (trigger === "left") return 0;
+		// The agent cannot continue, for example because it failed to join the pool.
+		if (trigger === "gave up") {
 			await agent.close();
 			return 1;
 		}
 
-		const shouldLeave = first === "SIGINT" ? !config.skipLeaveOnInterrupt : config.leaveOnTerminate;
-		logger.info(shouldLeave ? `received ${first}; leaving the pool and stopping` : `received ${first}; stopping`);
+		const shouldLeave = trigger === "SIGINT" ? !config.skipLeaveOnInterrupt : config.leaveOnTerminate;
+		logger.info(shouldLeave ? `received ${trigger}; leaving the pool and stopping` : `received ${trigger}; stopping`);
 		if (!shouldLeave) {
 			const outcome = await Promise.race([agent.close().then(() => "closed" as const), signals.next()]);
-			return first === "SIGTERM" && outcome === "closed" && !config.compat ? 0 : 1;
+			const isCleanTermination = trigger === "SIGTERM" && outcome === "closed";
+			return isCleanTermination && !config.compat ? 0 : 1;
 		}
 
 		let timer: NodeJS.Timeout | undefined;
-		const timeout = new Promise<"late">((resolve) => {
-			timer = setTimeout(() => resolve("late"), leaveMsMax);
+		const timeout = new Promise<"timeout">((resolve) => {
+			timer = setTimeout(() => resolve("timeout"), leaveMsMax);
 		});
 		const outcome = await Promise.race([agent.leave().then(() => "left"), signals.next(), timeout]);
 		clearTimeout(timer);
@@ -87,6 +90,7 @@ export function catchSignals(): SignalQueue {
 	const onSignal = (signal: NodeJS.Signals) => {
 		pending.push(signal);
 		resolveFirst(signal);
+		// `wake` is undefined until `next` first waits, that is, during startup.
 		if (wake !== undefined) wake();
 		else if (pending.length > 1) process.exit(1);
 	};

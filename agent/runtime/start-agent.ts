@@ -45,7 +45,10 @@ import { createRpcTls, type RpcTls } from "./rpc-tls.ts";
 import { sendMetrics } from "./send-telemetry.ts";
 import { catchUnhandled } from "./unhandled.ts";
 
-/** An agent that renews its certificate automatically normally does so within this time of starting. */
+/**
+ * An agent that renews its certificate automatically normally does so within this time of starting, so the first expiry
+ * check is delayed by this long.
+ */
 const renewedWithinMs = 60_000;
 
 export interface AgentDependencies {
@@ -97,7 +100,7 @@ export async function startAgent(config: RuntimeConfig, deps: AgentDependencies)
 	}
 }
 
-/** Opens the agent's components in order. This is the only function that knows all of them. */
+/** Opens the agent's components in order, and adds a function that closes each one to `opened`. */
 async function start(config: RuntimeConfig, deps: AgentDependencies, opened: Closer[]): Promise<RunningAgent> {
 	const { logger } = deps;
 	opened.push(catchUnhandled(logger));
@@ -198,7 +201,10 @@ function setUpAutoEncrypt(
 	return auto.apply;
 }
 
-/** Keeps the agent's identity up to date as soon as it has one. Restarts if the agent is readmitted. */
+/**
+ * Keeps the agent's identity file (certificate, CAs and keys) up to date, starting as soon as the agent has one. The
+ * updater is restarted when a reload brings a new agent token, which means that the agent has joined the cluster again.
+ */
 function startIdentity(
 	{ config, active, tokens, logger, opened }: AgentContext,
 	datacenter: OwnDatacenter,
@@ -234,8 +240,8 @@ function startIdentity(
 }
 
 /**
- * Starts the components that publish their state in the agent's gossip tags: the incarnation, removed agents and
- * backups.
+ * Starts the components that publish their state in the agent's gossip tags: the cluster's incarnation (which changes
+ * with each restore), the list of removed agents, and the backup schedule.
  */
 function startTagPublishers(context: AgentContext, { server, pool, members }: OwnDatacenter): void {
 	if (pool !== undefined) {
@@ -258,16 +264,16 @@ function startCertificateWatch({ config, active, clock, logger, opened }: AgentC
 
 			const rpcCertificate = { pem: rpcTls.certificate(), ...rpcTls.verification(), file: internalRpc.certFile };
 			const httpsCertificate = { pem: httpTls.files.cert, authorities: httpTls.files.ca ?? [], file: https.certFile };
-			const renewed = {
+			const issuedByServers = {
 				source: current.identity === undefined ? "auto_encrypt" : "cluster/identity.json",
 				renewal: serverRenewalAdvice,
 			};
 
-			return [rpcCertificate, httpsCertificate].flatMap(({ pem, authorities, file }) =>
-				pem === undefined
-					? []
-					: [{ pem, authorities, ...(file === "" ? renewed : { source: file, renewal: fileRenewalAdvice }) }],
-			);
+			return [rpcCertificate, httpsCertificate].flatMap(({ pem, authorities, file }) => {
+				if (pem === undefined) return [];
+				const origin = file === "" ? issuedByServers : { source: file, renewal: fileRenewalAdvice };
+				return [{ pem, authorities, ...origin }];
+			});
 		},
 		warningDays: () => active.current().config.httpSettings.certificateDays.warningDays,
 		clock,
@@ -278,6 +284,11 @@ function startCertificateWatch({ config, active, clock, logger, opened }: AgentC
 	opened.push(watch.stop);
 }
 
+/**
+ * Chooses the node ID of an agent that cannot store one. Unless it is configured, the ID is random. With etcd, it is
+ * derived from the datacenter and node name instead, so that other agents recognize a restarted server as the same
+ * node.
+ */
 function nodeIdWithoutDataDir(config: RuntimeConfig): string {
 	if (config.nodeId !== "") return config.nodeId;
 	return config.engine === undefined ? uuid(nodeRandom) : derivedNodeId(config.datacenter, config.nodeName);
@@ -368,7 +379,7 @@ function registerMetrics(
 	if (datacenter.server !== undefined) opened.push(watchServer(metrics, datacenter.server.engine, clock));
 }
 
-/** Reports the programs that use this agent to the leader. */
+/** Periodically reports to the leader which programs use this agent. */
 function startConsumerReports(
 	{ consumers, config, tokens, clock, logger, opened }: AgentContext,
 	{ endpoints, members }: OwnDatacenter,

@@ -14,7 +14,7 @@ import { logBudgetBytes } from "./capacity/budget.ts";
 import { requireRoomForSnapshots } from "./capacity/memory-guard.ts";
 import { createEtcdEngine, createRaftEngine, type EtcdEngine, type RaftEngine } from "./cluster/index.ts";
 
-/** A server's state and the log that changes it. */
+/** A server's state, together with the log through which all changes to it are applied. */
 export interface StateEngine {
 	readonly store: StateStore;
 	readonly log: ReplicatedLog<CommandResult>;
@@ -26,6 +26,7 @@ export interface StateEngine {
 	readonly etcd?: EtcdEngine;
 }
 
+/** Schedules the next group of blocking queries to wake, after pending I/O has been handled. */
 const wakeSlices = (slice: () => void) => void setImmediate(slice);
 
 /**
@@ -78,14 +79,16 @@ export async function openEngine(
 
 /**
  * Warns if the data directory contains Raft state, which a server that uses etcd ignores. Fails with `RESTORE_REFUSED`
- * if that state has just been restored.
+ * if `disco cluster init -restore` has just written that state, because the restored data would never be used.
  */
 function checkUnusedRaftState({ dataDir, identity }: RuntimeConfig, logger: Logger): void {
 	const dir = join(dataDir, "raft");
 	if (dataDir === "" || !existsSync(dir)) return;
 
-	// Before its first start, a new cluster has this directory only if it was initialized from a snapshot.
-	if (identity?.founding !== undefined && identity.stage === undefined)
+	// Before its first start, a new cluster has this directory only if it was initialized from a snapshot. A `stage`
+	// means that the cluster is not new, but an existing one that is being secured.
+	const isNewCluster = identity?.founding !== undefined && identity.stage === undefined;
+	if (isNewCluster)
 		throw new DiscoError(
 			"RESTORE_REFUSED",
 			`-restore does not write to etcd (engine); remove ${dataDir}, run the command without -restore, and then run disco snapshot restore`,

@@ -5,7 +5,9 @@ import { errorMessage } from "../../../lib/errors.ts";
 import { type Logger, rotatedFileName, rotatedFileNames } from "../../../lib/log/index.ts";
 import type { AuditFileConfig } from "../../config/index.ts";
 
-/** The maximum total size of the lines that are waiting to be written. Lines beyond it are dropped and counted. */
+/**
+ * The maximum total size of the queued lines. Additional lines are dropped, and their number is recorded in the log.
+ */
 const waitingBytesMax = 8 * 1024 * 1024;
 const retryMs = 1_000;
 
@@ -36,17 +38,19 @@ export function openAuditFile(
 	let isClosing = false;
 	let writing: Promise<void> | undefined;
 
+	/** Renames the current file if it is too old or too large, and deletes rotated files beyond `filesMax`. */
 	async function rotate(): Promise<void> {
 		const file = await stat(path).catch(() => undefined);
 		if (file === undefined || file.size === 0) return;
 
 		const isOld = file.birthtimeMs > 0 && clock.nowMs() - file.birthtimeMs >= config.ageMsMax;
-		if (!isOld && (config.sizeBytesMax === 0 || file.size < config.sizeBytesMax)) return;
+		const isFull = config.sizeBytesMax !== 0 && file.size >= config.sizeBytesMax;
+		if (!isOld && !isFull) return;
 
 		const names = new Set(await readdir(dir));
 		const nowMs = clock.nowMs();
-		// The new name must sort after the other names from the same millisecond, even if the first of them has been
-		// removed.
+		// Several rotations in the same millisecond are told apart by a counter. Choose one that sorts after all existing
+		// names from this millisecond. The first unused counter would not do, because older files may have been deleted.
 		const newest =
 			rotatedFileNames([...names], stem, extension).findLast((each) => each.startsWith(`${stem}-${nowMs}`)) ?? "";
 		let count = 0;
@@ -54,6 +58,7 @@ export function openAuditFile(
 		const name = rotatedFileName(stem, extension, nowMs, count);
 		await rename(path, join(dir, name));
 
+		// A `filesMax` of 0 keeps all rotated files, and a negative value keeps none.
 		if (config.filesMax === 0) return;
 		const old = rotatedFileNames([...names, name], stem, extension);
 		const surplus = Math.max(0, old.length - Math.max(0, config.filesMax));
@@ -68,6 +73,7 @@ export function openAuditFile(
 			waiting = [];
 
 			try {
+				// The previous attempt may have failed because the directory was deleted.
 				if (hasFailed) await mkdir(dir, { recursive: true, mode: 0o700 });
 				await rotate();
 				await appendFile(path, lines.join("") + (lost === 0 ? "" : formatLostLine(clock, lost)), { mode });
@@ -108,6 +114,7 @@ export function openAuditFile(
 	};
 }
 
+/** Formats the audit event that records how many lines were dropped. */
 function formatLostLine(clock: Clock, count: number): string {
 	const time = new Date(clock.nowMs()).toISOString();
 	return `${JSON.stringify({ created_at: time, event_type: "lost", payload: { count } })}\n`;

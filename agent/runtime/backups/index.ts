@@ -27,6 +27,7 @@ export function startBackups(
 	const startMs = clock.nowMs();
 	let ownState: BackupState | undefined;
 
+	// Returns the time of the newest backup on each of the other live servers, as announced in their gossip tags.
 	const elsewhereMs = () =>
 		withoutOtherIncarnations(parts.members())
 			.slice(1)
@@ -62,7 +63,9 @@ export function startBackups(
 		if (ownState === undefined) return Number.NaN;
 
 		const nowMs = clock.nowMs();
-		const newestMs = Math.max(0, ...[ownState.newestMs, ...elsewhereMs()].filter((each) => !isFromFuture(each, nowMs)));
+		const backupTimes = [ownState.newestMs, ...elsewhereMs()].filter((each) => !isFromFuture(each, nowMs));
+		const newestMs = Math.max(0, ...backupTimes);
+		// If there is no backup yet, count from the start of this server.
 		return Math.max(0, Math.round((nowMs - (newestMs || startMs)) / 1000));
 	});
 	metrics.gauge("backup.interval", () => (ownState === undefined ? Number.NaN : ownState.intervalMs / 1000));

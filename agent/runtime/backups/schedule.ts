@@ -18,7 +18,7 @@ export interface ScheduleDependencies {
 	readonly elsewhereMs: () => readonly number[];
 	readonly list: (config: BackupConfig) => Promise<readonly Backup[]>;
 	readonly save: (config: BackupConfig) => Promise<Backup>;
-	/** Runs the user's command. */
+	/** Runs `backup.command`, which typically copies the backup to another machine. */
 	readonly send: (backup: Backup, command: string) => Promise<void>;
 	/** Called with the state after each check, or with undefined while backups are off. */
 	readonly onState: (state: BackupState | undefined) => void;
@@ -34,7 +34,7 @@ export function scheduleBackups(deps: ScheduleDependencies): () => void {
 	const { leads, clock, logger } = deps;
 	let newestMs = 0;
 	let failed: BackupState["failed"] = "";
-	/** The backup that the command has not sent yet. */
+	/** The latest backup, until `backup.command` has succeeded for it. */
 	let unsent: Backup | undefined;
 	let notBeforeMs = 0;
 	let isStopped = false;
@@ -43,12 +43,15 @@ export function scheduleBackups(deps: ScheduleDependencies): () => void {
 		const nowMs = clock.nowMs();
 		const latestTime = (times: readonly number[]) => Math.max(0, ...times.filter((each) => !isFromFuture(each, nowMs)));
 
-		// Read the directory each time, because a deleted backup must not count. If it cannot be read, saving fails and
-		// reports why.
+		// List the directory on each check, so that a deleted backup does not count. Errors are ignored here, because
+		// saving the next backup then fails too and reports the reason.
 		newestMs = latestTime((await deps.list(config).catch(() => [])).map(({ timeMs }) => timeMs));
 
 		if (!leads()) {
-			[failed, unsent, notBeforeMs] = ["", undefined, 0];
+			// Only the leader makes backups, so discard any pending retry.
+			failed = "";
+			unsent = undefined;
+			notBeforeMs = 0;
 			return;
 		}
 
@@ -66,7 +69,8 @@ export function scheduleBackups(deps: ScheduleDependencies): () => void {
 
 			step = "command";
 			if (unsent !== undefined && config.command !== "") await deps.send(unsent, config.command);
-			[failed, unsent] = ["", undefined];
+			failed = "";
+			unsent = undefined;
 		} catch (error) {
 			failed = step;
 			notBeforeMs = clock.monotonicMs() + Math.min(retryMs, config.intervalMs);
@@ -88,7 +92,7 @@ export function scheduleBackups(deps: ScheduleDependencies): () => void {
 	}
 
 	publish();
-	// Delay the first check too, so that gossip has time to report the other servers' backups.
+	// Delay even the first check, so that gossip has time to report the other servers' backups.
 	let timer = clock.after(checkIntervalMs, () => void run());
 
 	return () => {

@@ -8,17 +8,19 @@ import type { Memory } from "../../../lib/start/heap.ts";
 import { formatMebibytes } from "../../fsm/index.ts";
 import type { StateStore } from "../../state/index.ts";
 
-/** Above this share of the heap, V8 terminates the process if garbage collections free too little. */
+/**
+ * Once live objects fill this fraction of the heap, V8 terminates the process if garbage collections free too little.
+ */
 const liveShareMax = 0.8;
-/** Above this share, we force a garbage collection to find out how much of the heap is live. */
+/** Once this fraction of the memory is in use, a garbage collection is forced to find out how much of it is live. */
 const usedShareMax = 0.86;
 /** The memory used by Node itself and by the young generation. */
 const nodeBytes = 80 * 1024 ** 2;
 
 /**
- * Exits with a helpful message shortly before V8 or the kernel would kill the process without one. The quota normally
- * prevents this, unless the state was written by a server with more memory or by an older version. A server must not
- * skip log entries, so it cannot continue.
+ * Watches memory use as the state grows, and exits with a helpful message shortly before V8 or the kernel would kill
+ * the process without one. The quota normally prevents this, unless the state was written by a server with more memory
+ * or by an older version. Exiting is the only option, because a server must not skip log entries.
  */
 export function guardMemory(store: StateStore, memory: Memory, logger: Logger): void {
 	store.observe({
@@ -45,6 +47,7 @@ export function requireRoomForSnapshots(dir: string, memory: Memory): void {
 		.at(-1);
 	const sizeBytes = newest === undefined ? 0 : statSync(join(dir, newest)).size;
 	if (sizeBytes > 0 && sizeBytes + nodeBytes > memory.totalBytes)
+		// A server needs about five times the size of its state (see `defaultQuotaBytes`), so suggest that much.
 		throw new DiscoError("MEMORY_FULL", describeTotalShortage(memory, 5 * sizeBytes));
 }
 

@@ -25,7 +25,7 @@ export interface Capacity {
 	readonly quota: StateQuota;
 	/** Returns the gossip tags that announce this server's quota and any storage failure. */
 	tags(): Tags;
-	/** Calls `changed` whenever these tags have changed. There is only one listener. */
+	/** Sets the one listener that is called whenever these tags have changed. */
 	onTags(changed: () => void): void;
 	close(): void;
 }
@@ -67,9 +67,11 @@ export function watchCapacity(deps: CapacityDependencies): Capacity {
 
 	metrics.gauge("state.size_bytes", () => store.sizeBytes);
 	metrics.gauge("state.quota_bytes", () => quotaBytes);
-	metrics.gauge("raft.can_write", () =>
-		Number([undefined, "disk-low"].includes(detectStorageFailure(engine, freeBytes))),
-	);
+	metrics.gauge("raft.can_write", () => {
+		const failure = detectStorageFailure(engine, freeBytes);
+		// Low disk space is only a warning: writes still succeed.
+		return Number(failure === undefined || failure === "disk-low");
+	});
 	metrics.gauge("raft.disk_free_bytes", () => freeBytes);
 
 	const percent = () => Math.min(100, Math.floor((100 * quota.usedShare) / percentStep) * percentStep);
@@ -77,7 +79,7 @@ export function watchCapacity(deps: CapacityDependencies): Capacity {
 	function currentTags(): Tags {
 		const failure = detectStorageFailure(engine, freeBytes);
 		return {
-			// A dev agent has no other servers, and its tags must match Consul's.
+			// A dev agent does not announce its quota: no other server needs it, and its tags must match Consul's.
 			...(config.dev ? {} : { [conditionTags.quota]: String(ownBytes) }),
 			...(percent() < stateWarningPercent ? {} : { [conditionTags.state]: String(percent()) }),
 			...(failure === undefined ? {} : { [conditionTags.fault]: failure }),
@@ -127,7 +129,10 @@ export function watchCapacity(deps: CapacityDependencies): Capacity {
 	};
 }
 
-/** Returns the smallest quota announced by a live server. Servers running 0.2.0 or older do not announce one. */
+/**
+ * Returns the smallest quota among this server and the other live servers, whose gossip role is `consul`. Servers
+ * running 0.2.0 or older do not announce a quota.
+ */
 export function smallestQuota(
 	members: readonly Pick<AgentMemberRecord, "tags" | "status">[],
 	ownBytes: number,
@@ -150,8 +155,8 @@ function detectStorageFailure({ log, raft, etcd }: Engine, freeBytes: number): S
 }
 
 /**
- * Returns the free disk space, or NaN if the file system does not report it. A missing directory is reported by the log
- * instead.
+ * Returns the free disk space, or NaN if the file system does not report it. Errors also yield NaN, because the Raft
+ * log already reports a missing directory.
  */
 function readFreeBytes(dir: string): Promise<number> {
 	return statfs(dir).then(

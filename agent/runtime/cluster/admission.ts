@@ -4,24 +4,26 @@ import type { Logger } from "../../../lib/log/index.ts";
 import type { Server } from "../../raft/index.ts";
 import type { ServerMember } from "./server-member.ts";
 
-/** How long a server's reply is cached before the server is asked again. */
+/** How long the result of checking a server is cached. */
 const askAgainMs = 10_000;
 
 /** Decides which servers in the gossip pool may be added to the cluster. */
 export interface Admission {
 	/**
-	 * Asks servers that are not in this cluster whether they belong to another one, unless they replied recently. Never
-	 * fails: servers that do not reply are asked again next time.
+	 * Queries servers that are not yet in this cluster to find out whether they belong to another one. Servers with a
+	 * recent result are skipped. Never fails: a server that does not reply is queried again on the next call.
 	 */
 	ask(candidates: readonly ServerMember[]): Promise<void>;
+	/** Returns whether the server passed its last check. Returns false if it has not been checked. */
 	mayJoin(member: ServerMember): boolean;
 }
 
 /**
- * Creates the admission check. It rejects three kinds of servers, and logs each rejected server once:
+ * Creates the admission check. It rejects the following servers, and logs each rejected server once:
  * - A server with another cluster's log, which would lose entries that it has acknowledged.
  * - A Consul server, which cannot read disco's log.
  * - A server with a different engine, which does not use this log.
+ * - A server that an operator has removed from the cluster.
  *
  * Consul itself detects a second cluster by looking for two members with the `bootstrap` tag.
  */
@@ -67,7 +69,8 @@ export function createAdmission(parts: {
 
 		try {
 			const peers = await fetchPeers(address);
-			const mayJoin = peers.length === 0 || ((await isOurs(address, peers)) && !(await isAhead(address)));
+			const hasEmptyLog = peers.length === 0;
+			const mayJoin = hasEmptyLog || ((await isOurs(address, peers)) && !(await isAhead(address)));
 			responses.set(id, { address, mayJoin, askedMs });
 			if (!mayJoin)
 				refuse(
@@ -82,15 +85,16 @@ export function createAdmission(parts: {
 	}
 
 	/**
-	 * Returns whether a server's log originated in this cluster, in which case it knows one of our servers. Servers are
-	 * compared by ID, because a server with an empty data directory may have started another cluster at an address that
-	 * the other servers already know.
+	 * Returns whether a server's log originated in this cluster, which is the case if its Raft configuration includes one
+	 * of our servers. Servers are compared by ID, because a server with an empty data directory may have started another
+	 * cluster at an address that is also in our configuration.
 	 */
 	async function isOurs(address: string, peers: readonly string[]): Promise<boolean> {
 		const ids = await fetchPeerIds(address);
 		if (ids !== undefined) return own().some(({ id }) => ids.includes(id));
-		// Ignore the address of the server itself: if its machine was reinstalled, our configuration still has that
-		// address.
+
+		// Older servers report only addresses. Ignore the candidate's own address: if its machine was reinstalled, our
+		// configuration still has that address, although the log is not ours.
 		return own().some((server) => server.address !== address && peers.includes(server.address));
 	}
 

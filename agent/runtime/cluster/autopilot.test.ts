@@ -88,7 +88,9 @@ describe("dead servers", () => {
 		new Map(["1", "2", "3"].map((id) => member(id, ids.includes(id) ? { status: "failed" } : {})));
 
 	it("takes out a minority at most", () => {
-		expect(deadServers(facts({ members: failed("3") }))).toMatchObject([{ kind: "remove", id: "3", forget: "s3" }]);
+		expect(deadServers(facts({ members: failed("3") }))).toMatchObject([
+			{ kind: "remove", id: "3", failedMemberName: "s3" },
+		]);
 		expect(deadServers(facts({ members: failed("2", "3") }))).toHaveLength(1);
 	});
 

@@ -5,12 +5,13 @@ import type { ServerMember } from "./server-member.ts";
 
 /** One change that brings Raft's configuration closer to the servers in the gossip pool. */
 export type ServerStep = ConfigurationChange & {
-	/** The reason, for the log. */
+	/** The reason for the change, for the log message. */
 	readonly why: string;
 	/** The name of a failed member that gossip should treat as having left. */
-	readonly forget?: string;
+	readonly failedMemberName?: string;
 };
 
+/** The leader's view of the cluster, on which autopilot bases its decisions. */
 export interface ClusterFacts {
 	/** ID of the leader, which makes the decision. */
 	readonly selfId: string;
@@ -29,19 +30,19 @@ export interface ClusterFacts {
 	 * from gossip is gone.
 	 */
 	readonly knowsPool: boolean;
-	/** Whether servers stay members until an operator removes them (`keepsFailedServers`). */
+	/** Whether failed servers stay members until an operator removes them (see `keepsFailedServers`). */
 	readonly keepsServers?: boolean;
 }
 
 /**
- * The minimum number of voters when failed servers are kept. With only two, the next failure would stop the cluster,
- * even if the third server had returned by then.
+ * The default for `minQuorum` in clusters that keep their failed servers. If autopilot reduced such a cluster to two
+ * voters, the next failure would stop it, even if the third server had returned by then.
  */
 const keptVoters = 3;
 
 /**
  * Returns whether failed servers remain members. They do in clusters created with `disco cluster init`, which have an
- * explicit member list.
+ * explicit member list, but not in clusters that were secured later (`stage`) or with `-compat`.
  */
 export function keepsFailedServers({ identity, compat }: Pick<RuntimeConfig, "identity" | "compat">): boolean {
 	return identity !== undefined && identity.stage === undefined && !compat;
@@ -72,10 +73,12 @@ export function nextJoinStep({
 		if (member.status !== "alive") continue;
 		const { id, address } = member;
 		const existing = servers.find((server) => server.id === id);
-		if (existing?.address === address || (existing === undefined && !mayJoin(member))) continue;
+		const isUpToDate = existing?.address === address;
+		if (isUpToDate || (existing === undefined && !mayJoin(member))) continue;
 
+		// If another ID is configured at this address, the machine was reinstalled and the previous server will not come
+		// back. Remove that server first, unless it is the leader itself.
 		const holder = servers.find((server) => server.address === address && server.id !== id);
-		// The machine was reinstalled, so the server with the previous ID will not come back.
 		if (holder !== undefined && holder.id !== selfId)
 			return { kind: "remove", id: holder.id, why: `its address now belongs to ${member.name}` };
 		if (holder !== undefined) continue;
@@ -124,7 +127,7 @@ export function deadServers(facts: ClusterFacts): ServerStep[] {
 		}
 
 		const why = member === undefined ? "it is no longer in the gossip pool" : "it failed";
-		steps.push({ kind: "remove", id, why, ...(member === undefined ? {} : { forget: member.name }) });
+		steps.push({ kind: "remove", id, why, ...(member === undefined ? {} : { failedMemberName: member.name }) });
 	}
 	return steps;
 }

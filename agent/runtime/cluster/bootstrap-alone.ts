@@ -9,8 +9,8 @@ const joinMsMax = 10_000;
 const retryMs = 1_000;
 
 /**
- * The number of failed attempts after which the reason is logged as a warning. Servers that are merely starting up
- * respond sooner.
+ * The number of failed attempts after which the reason is logged as a warning. A server that is merely starting up
+ * responds before then, so it causes no warning.
  */
 const attemptsBeforeWarning = 10;
 

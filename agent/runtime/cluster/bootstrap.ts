@@ -45,7 +45,7 @@ export function awaitExpectedServers(parts: {
 	let timer: Timer | undefined;
 	let isDone = false;
 	let isAttempting = false;
-	/** The number of missing servers in the last log line. */
+	/** The number of missing servers that was last logged, so that the same message is not repeated. */
 	let missingLogged = 0;
 	let differenceLogged = "";
 
@@ -59,7 +59,10 @@ export function awaitExpectedServers(parts: {
 		});
 	}
 
-	/** Logs each mismatch only once, because an attempt runs every second. */
+	/**
+	 * Logs that a server has a different `bootstrap_expect`. Each mismatch is logged only once, because an attempt runs
+	 * every second.
+	 */
 	function logDifference({ name, expect: theirs }: ServerMember): void {
 		const difference = `${name} ${theirs}`;
 		if (difference === differenceLogged) return;
@@ -93,6 +96,7 @@ export function awaitExpectedServers(parts: {
 
 		const voters = seen.filter(({ voter }) => voter).sort((a, b) => (a.id < b.id ? -1 : 1));
 		if (voters.length < expect) return logMissing(expect - voters.length);
+		// A read replica does not start the cluster. It waits until the voters add it.
 		if (!voters.some(({ id }) => id === selfId)) return;
 
 		const peers = await Promise.all(voters.filter(({ id }) => id !== selfId).map(({ address }) => fetchPeers(address)));

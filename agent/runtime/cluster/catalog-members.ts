@@ -24,13 +24,13 @@ export interface CatalogMembers {
 	/** Writes a member's state to the catalog if the catalog is out of date. Fails if the write fails. */
 	reconcile(member: AgentMemberRecord): Promise<void>;
 	/**
-	 * Removes every node that has the gossip health check but is no longer in the pool. A server that the cluster keeps
-	 * is marked as failed instead.
+	 * Deregisters every node that has the gossip health check but is no longer in the pool. A failed server that is still
+	 * a cluster member (`isRetainedServer`) is marked as failed instead.
 	 */
 	removeNonMembers(members: readonly AgentMemberRecord[]): Promise<void>;
 	/**
-	 * Removes the nodes of agents that cannot return, such as servers from before a restore, unless they are still in the
-	 * pool.
+	 * Deregisters the nodes of agents that were removed from the cluster, such as servers from before a restore, unless
+	 * they are still in the pool.
 	 */
 	removeExpelled(members: readonly AgentMemberRecord[]): Promise<void>;
 }
@@ -56,10 +56,11 @@ export function createCatalogMembers(parts: {
 	 */
 	async function markFailed({ node, id, address, taggedAddresses, meta }: NodeContent): Promise<void> {
 		const check = { ...serfHealth, status: "critical", output: failedOutput } as const;
-		const known = { node, id, address, datacenter, taggedAddresses, meta, skipNodeUpdate: true };
-		await endpoints.catalog.register({ ...known, checks: [check] }, writeOptions);
+		const unchanged = { node, id, address, datacenter, taggedAddresses, meta, skipNodeUpdate: true };
+		await endpoints.catalog.register({ ...unchanged, checks: [check] }, writeOptions);
 	}
 
+	/** Writes a member's gossip health check and, for a server, its `consul` service, unless both are up to date. */
 	async function setHealth(member: AgentMemberRecord, check: CheckContent): Promise<void> {
 		const { name, address, tags } = member;
 		const [{ value: existing }, { value: checks }] = await Promise.all([
@@ -69,15 +70,18 @@ export function createCatalogMembers(parts: {
 
 		const isServer = tags["role"] === "consul" && tags["port"] !== undefined;
 		const service = isServer ? serverService(tags) : undefined;
-		const known = checks.find(({ checkId }) => checkId === check.checkId);
+		const existingCheck = checks.find(({ checkId }) => checkId === check.checkId);
 		const hasService =
 			service === undefined || existing?.services.some((each) => isSameService(each, service)) === true;
+		const isUpToDate = existing?.node.address === address && existingCheck?.status === check.status && hasService;
 
+		// A live agent with a different ID has taken over the node's name if the previous agent is gone.
 		const id = tags["id"] ?? "";
 		const previousId = existing?.node.id.toLowerCase() ?? "";
-		const isReplaced = ![id.toLowerCase(), ""].includes(previousId) && id !== "" && check.status === "passing";
+		const hasNewId = id !== "" && previousId !== "" && previousId !== id.toLowerCase();
+		const isReplaced = hasNewId && check.status === "passing";
 		if (isReplaced && existing !== undefined && !isAlive(previousId)) await markFailed(existing.node);
-		else if (existing?.node.address === address && known?.status === check.status && hasService) return;
+		else if (isUpToDate) return;
 
 		// Ignore failures of nodes that are not in the catalog.
 		if (existing === undefined && check.status !== "passing") return;
@@ -90,7 +94,8 @@ export function createCatalogMembers(parts: {
 			taggedAddresses: existing?.node.taggedAddresses ?? null,
 			meta: existing?.node.meta ?? null,
 			...(existing?.node.locality === undefined ? {} : { locality: existing.node.locality }),
-			// The agent writes more details about its node than gossip knows, so only a changed address is updated here.
+			// The agent registers more details about its node than gossip knows, so overwrite the node only if its address or
+			// ID has changed.
 			skipNodeUpdate: existing === undefined || (existing.node.address === address && !isReplaced),
 			...(service === undefined ? {} : { service }),
 			checks: [check],
@@ -101,8 +106,8 @@ export function createCatalogMembers(parts: {
 	return {
 		async reconcile(member) {
 			if (!isAgent(member, datacenter)) return;
-			// A failed node stays critical until its agent has corrected its service addresses, which may now belong to other
-			// containers.
+			// An agent sets `staleAddressesTag` until it has corrected its service addresses. Its node must stay critical
+			// until then, because the old addresses may now belong to other containers.
 			if (member.status === "alive")
 				return staleAddressesTag in member.tags ? undefined : setHealth(member, serfHealth);
 

@@ -2,15 +2,15 @@ import { formatDuration } from "../../../lib/duration.ts";
 import type { Clock, Timer } from "../../../lib/env/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 
-/** Smaller differences between clocks are ignored. */
+/** Clocks that differ by no more than this are considered to agree. */
 const differenceMsMax = 10_000;
 /** The delay between clock comparisons. */
 const compareMs = 60_000;
 /** The delay between attempts after startup, until a server replies. */
 const retryMs = 1_000;
 /**
- * After this time, the local clock counts as compared, so that a server that has lost its peers still deletes expired
- * tokens.
+ * If no other server has replied within this time, `isCompared` returns true anyway, so that a server that has lost its
+ * peers still deletes expired tokens.
  */
 const waitMsMax = 30_000;
 /** How long the last known time of an unresponsive server is still used. */
@@ -32,12 +32,13 @@ export interface CommonClock extends Clock {
 
 /**
  * Returns a clock that shows this server's time, unless more than half of the servers agree that it is wrong, in which
- * case it shows their time. Otherwise a single server with a wrong clock would delete tokens too early, or sign
- * certificates that the others do not accept yet. Two servers cannot tell which of them is right, so each uses its own
- * time.
+ * case it shows their time. Without this, a single server with a wrong clock would delete tokens too early, or sign
+ * certificates that the others do not accept yet. In a cluster of two servers there is no majority, so each uses its
+ * own time.
  *
- * The other servers' times are stored relative to the monotonic clock. If this server's clock jumps or its machine was
- * suspended, it asks them again immediately, and uses its own time until they reply.
+ * Times are compared as offsets: a server's wall-clock time minus this server's monotonic time. An offset stays
+ * constant as time passes, so it remains usable between comparisons. If this server's clock jumps or its machine was
+ * suspended, it fetches the other servers' times again immediately, and uses its own time until they reply.
  */
 export function createCommonClock(parts: {
 	readonly clock: Clock;
@@ -53,21 +54,25 @@ export function createCommonClock(parts: {
 	/** When this server began waiting for the first reply: at startup, or when its clock last jumped. */
 	let waitingSinceMs = clock.monotonicMs();
 	/**
-	 * The other servers' times by address, and when each replied. An entry is kept for a while after its server is lost.
+	 * The latest sample from each of the other servers, by address. It is used for `sampleTtlMs`, even if the server is
+	 * gone.
 	 */
 	let samples = new Map<string, ClockSample>();
 	let range = anyTime;
-	/** This server's time at the last comparison, relative to the monotonic clock. */
+	/** This server's offset at the last comparison. Undefined before the first comparison and after a clock jump. */
 	let comparedMs: number | undefined;
 	let isAsking = false;
 	let loggedMs: number | undefined;
 	let timer: Timer | undefined;
 	let isClosed = false;
 
-	/** Returns this server's time relative to the monotonic clock. The value changes when the clock is set. */
+	/** Returns this server's offset, which changes only if its wall clock jumps. */
 	const ownOffset = () => clock.nowMs() - clock.monotonicMs();
 
-	/** Returns how far this server's clock is ahead of the time that most servers agree on; 0 if it is right. */
+	/**
+	 * Returns how far this server's clock is ahead of the time that most servers agree on: negative if it is behind, and
+	 * 0 if it is right. If the clock has jumped since the last comparison, this also discards the samples.
+	 */
 	function aheadMs(): number {
 		if (comparedMs === undefined) return 0;
 
@@ -81,7 +86,7 @@ export function createCommonClock(parts: {
 		return ownMs < range.earliestMs - differenceMsMax ? ownMs - range.earliestMs : 0;
 	}
 
-	/** Discards the other servers' times, which are meaningless after a clock jump, and asks for them again. */
+	/** Discards the other servers' times, which are meaningless after a clock jump, and fetches them again. */
 	function forget(): void {
 		comparedMs = undefined;
 		waitingSinceMs = clock.monotonicMs();
@@ -95,6 +100,7 @@ export function createCommonClock(parts: {
 		const askedMs = clock.monotonicMs();
 		const timeMs = await fetchTime(address).catch(() => undefined);
 		const atMs = clock.monotonicMs();
+		// Assume that the server read its clock halfway through the round trip.
 		if (timeMs !== undefined) samples.set(address, { atMs, offsetMs: timeMs - (askedMs + atMs) / 2 });
 	}
 
@@ -113,7 +119,8 @@ export function createCommonClock(parts: {
 			report();
 		}
 
-		// Servers that run older versions never reply.
+		// Retry quickly until the first reply arrives, but only for a limited time, because servers that run older versions
+		// never reply.
 		const isEarly = samples.size === 0 && clock.monotonicMs() - waitingSinceMs < waitMsMax;
 		timer = clock.after(isEarly ? retryMs : compareMs, () => void compare());
 	}
@@ -167,8 +174,9 @@ interface TimeRange {
 const anyTime: TimeRange = { earliestMs: Number.NEGATIVE_INFINITY, latestMs: Number.POSITIVE_INFINITY };
 
 /**
- * Returns the range of acceptable times. Outside it, this server's time is wrong, because more than half of all servers
- * (counting this one in the total) are on the same side of it.
+ * Returns the range of acceptable times, given the other servers' times. A time before the range is earlier than the
+ * clocks of a majority of all servers, and a time after it is later than those of a majority. This server counts toward
+ * the total, so with only one other server the range is unbounded.
  */
 export function agreedRange(others: readonly number[]): TimeRange {
 	const sorted = others.toSorted((a, b) => a - b);

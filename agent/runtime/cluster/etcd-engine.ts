@@ -28,7 +28,7 @@ export async function createEtcdEngine(parts: {
 	readonly clock: Clock;
 	readonly random: Random;
 	readonly logger: Logger;
-	/** See `createRaftEngine`. */
+	/** Called when the log has stopped, because a newer version wrote data that this one cannot read. */
 	readonly onNewerData: () => void;
 	readonly wakeSlices: (slice: () => void) => void;
 	readonly hashSecret: (secret: string) => string;
@@ -42,7 +42,7 @@ export async function createEtcdEngine(parts: {
 	access.tls?.();
 	access.login?.password();
 
-	// Only servers with this engine load the client.
+	// Import the etcd client lazily, so that agents that do not use etcd do not load it.
 	const { EtcdLog, openEtcdClient } = await import("../../etcd/index.ts");
 
 	const store = new StateStore({ wakeSlices: parts.wakeSlices, hashSecret: parts.hashSecret });
@@ -82,19 +82,18 @@ export async function createEtcdEngine(parts: {
 /** Returns functions that reread the certificates and the password for each connection. */
 function createCredentialReaders({ tls, login }: EtcdEngineConfig): Pick<EtcdClientOptions, "tls" | "login"> {
 	return {
-		...(tls === undefined
-			? {}
-			: {
-					tls: () => {
-						const { ca, cert, key } = readTlsFiles(tls);
-						return {
-							ca: clientCaCerts(ca).join("\n"),
-							...(cert === undefined || key === undefined ? {} : { cert, key }),
-							...(tls.serverName === "" ? {} : { serverName: tls.serverName }),
-						};
-					},
-				}),
+		...(tls === undefined ? {} : { tls: () => readTlsOptions(tls) }),
 		...(login === undefined ? {} : { login: { user: login.user, password: () => readPassword(login.passwordFile) } }),
+	};
+}
+
+function readTlsOptions(tls: NonNullable<EtcdEngineConfig["tls"]>) {
+	const { ca, cert, key } = readTlsFiles(tls);
+	const clientCertificate = cert === undefined || key === undefined ? {} : { cert, key };
+	return {
+		ca: clientCaCerts(ca).join("\n"),
+		...clientCertificate,
+		...(tls.serverName === "" ? {} : { serverName: tls.serverName }),
 	};
 }
 

@@ -12,7 +12,7 @@ import type { ReplicatedDependencies, ServerRole } from "./server-role.ts";
 import { reportUnknownLeader } from "./unknown-leader.ts";
 import { waitForLeader } from "./wait-for-leader.ts";
 
-/** The timeout for asking another server how much of the log it has applied. */
+/** The timeout for querying how much of the log another server has applied. */
 const reportTimeoutMs = 1_000;
 
 /** Creates the role of a server whose log is in etcd. The servers also elect their leader through etcd. */
@@ -49,6 +49,7 @@ export function createEtcdRole(deps: ReplicatedDependencies<EtcdEngine>): Server
 		isKnown: (id) => servers().some((server) => server.id === id),
 	});
 
+	/** Queries the other live servers for their log positions, from which the leader derives their health. */
 	async function gatherReports(): Promise<void> {
 		const others = othersAlive();
 		for (const id of reports.keys()) if (!others.some((other) => other.id === id)) reports.delete(id);

@@ -16,8 +16,8 @@ export interface ServerReport {
 }
 
 /**
- * How long a healthy follower may go without contact. It hears from etcd once a second, and reports when the leader
- * asks.
+ * Added to autopilot's last-contact threshold. A healthy follower receives a message from etcd only once a second, so
+ * the time since its last contact is longer than with Raft.
  */
 const contactAllowanceMs = 2_000;
 
@@ -98,7 +98,7 @@ export function createEtcdServerPool(parts: {
 		servers,
 		health,
 		changeIndex: () => 0,
-		// Any remaining server can lead.
+		// Unlike with Raft, no quorum is needed: any one remaining server can lead, so all others may fail.
 		...(parts.compat ? {} : { failureTolerance: (healthyCount: number) => Math.max(0, healthyCount - 1) }),
 		dataFormat: () =>
 			Math.min(

@@ -2,8 +2,8 @@ import type { Logger } from "../../../lib/log/index.ts";
 import type { ServerMember } from "./server-member.ts";
 
 /**
- * Returns a function that logs each server in the pool that does not share this server's state. With such a server,
- * agents get different results depending on which server they ask.
+ * Returns a function that logs each server in the pool that uses a different engine, and therefore does not share this
+ * server's state. With such a server, agents get different results depending on which server they query.
  */
 export function reportForeignServers(
 	ownEngine: ServerMember["engine"],

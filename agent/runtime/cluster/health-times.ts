@@ -14,8 +14,8 @@ export function createHealthTimes(clock: Clock): HealthTimes {
 			const before = stable.get(id);
 			const nowMs = clock.nowMs();
 
-			// If the clock was set back, restart the stable period. Otherwise the server would not be promoted until the
-			// clock had caught up.
+			// If the wall clock was set back, `sinceMs` is in the future, so start counting again. Otherwise autopilot would
+			// not promote the server to a voter until the clock had caught up.
 			if (before?.healthy === healthy && before.sinceMs <= nowMs) return before.sinceMs;
 
 			stable.set(id, { healthy, sinceMs: nowMs });

@@ -5,24 +5,28 @@ import type { Leadership } from "../../endpoints/index.ts";
 import type { AgentMemberRecord } from "../../local/index.ts";
 import type { CatalogMembers } from "./catalog-members.ts";
 
-/** How often to check the servers, to remove dead ones, and to compare all members with the catalog. */
+/** How often to add servers that joined to the cluster, and remove those that left. */
 const checkServersMs = 2_000;
+/** How often to remove failed servers. */
 const cleanUpMs = 10_000;
+/**
+ * How often to compare all members with the catalog. A new leader is assumed to know the whole pool after this time.
+ */
 const compareMs = 60_000;
 
-/** The additional duties of a leader whose log can be shared with other servers. */
+/** The additional duties of a leader whose log is replicated, whether with Raft or in etcd. */
 export interface RaftDuties {
 	/** Called when this server becomes the leader or stops leading. */
 	leadershipChanged(leads: boolean): void;
 	/** Called once when leadership begins. Fails if a write fails, and is then retried. */
 	begin(): Promise<void>;
-	/** Called when a member has left, even if gossip forgot it immediately. */
+	/** Called when a member has left. The member is passed in because gossip may already have forgotten it. */
 	left(member: AgentMemberRecord): void;
 	/** Checks the servers: adds those that joined and removes those that left. */
 	checkServers(): Promise<void>;
 	/**
-	 * Removes failed servers from the Raft configuration. With `knowsPool`, it also removes servers that gossip does not
-	 * show.
+	 * Removes failed servers from the cluster. `knowsPool` means that this server has led for long enough to have seen
+	 * the whole pool, so servers that are missing from gossip are removed too.
 	 */
 	cleanUp(knowsPool: boolean): Promise<void>;
 }
@@ -36,8 +40,8 @@ export interface LeaderDuties {
 	changed(member: AgentMemberRecord): void;
 	/**
 	 * Called after a snapshot has been restored. The leader immediately registers the members that are missing from the
-	 * snapshot, such as the servers. Nodes from the snapshot get the usual time to appear in the pool before they are
-	 * removed.
+	 * snapshot, such as the servers. Nodes that are only in the snapshot have a minute to appear in the pool before they
+	 * are removed.
 	 */
 	restored(): void;
 	/** Resolves once this server has become the leader for the first time and the catalog matches the pool. */
@@ -51,6 +55,7 @@ export function startLeaderDuties(parts: {
 	/** Returns whether the leader updates this member's health in the catalog. */
 	readonly keeps: (member: AgentMemberRecord) => boolean;
 	readonly catalog: CatalogMembers;
+	/** The duties that concern the other servers (Raft or etcd). Absent on a server that keeps its state in memory. */
 	readonly raft?: RaftDuties | undefined;
 	readonly clock: Clock;
 	readonly logger: Logger;
@@ -117,7 +122,8 @@ export function startLeaderDuties(parts: {
 	async function runPass(): Promise<void> {
 		const nowMs = clock.monotonicMs();
 		if (!begun) {
-			// Set this first, because a snapshot restore during the steps below resets it.
+			// Set the flag before the steps and not after them, so that a snapshot restore that resets it in the meantime
+			// triggers another full comparison.
 			begun = true;
 			await raft?.begin();
 			await reconcileAll();
@@ -131,13 +137,18 @@ export function startLeaderDuties(parts: {
 		}
 
 		await raft?.checkServers();
-		// Servers that gossip no longer knows are recorded as lost before the comparison removes their nodes and services.
-		if (nowMs - cleanedUpMs >= cleanUpMs || nowMs - comparedMs >= compareMs) {
+
+		// Always clean up before a full sync. The cleanup records missing servers as lost, together with their services,
+		// which the sync then removes from the catalog.
+		const isFullSyncDue = nowMs - comparedMs >= compareMs;
+		if (isFullSyncDue || nowMs - cleanedUpMs >= cleanUpMs) {
 			cleanedUpMs = nowMs;
-			await raft?.cleanUp(nowMs - leaderSinceMs >= compareMs);
+			const knowsPool = nowMs - leaderSinceMs >= compareMs;
+			await raft?.cleanUp(knowsPool);
 			await catalog.removeExpelled(members());
 		}
 
+		// Check again, because a snapshot restore in the meantime postpones the full sync.
 		if (nowMs - comparedMs < compareMs) return;
 		comparedMs = nowMs;
 		await reconcileAll();
@@ -155,7 +166,7 @@ export function startLeaderDuties(parts: {
 			await catalog.reconcile(member);
 			lastErrors.delete(member.name);
 		} catch (error) {
-			// Two agents with the same name must not keep the leader from its other duties.
+			// A name conflict between two agents is only logged, so that it does not keep the leader from its other duties.
 			if (errorCode(error) !== "NODE_NAME_TAKEN") throw error;
 			const text = errorMessage(error);
 			if (lastErrors.get(member.name) !== text)

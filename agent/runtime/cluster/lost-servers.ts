@@ -9,13 +9,14 @@ const serversMax = 32;
 const servicesMax = 50;
 
 /**
- * Keeps the replicated list of servers that autopilot removed, because neither Raft nor the catalog shows them
- * afterwards. Only the leader uses it.
+ * Maintains the list of lost servers: failed servers that autopilot has removed. Neither Raft nor the catalog shows
+ * them afterwards, so the list is stored in autopilot's replicated record for `disco status` to report. Only the leader
+ * uses this interface.
  */
 export interface LostServers {
 	/**
-	 * Records a server with its services, before both are removed. `name` is undefined if gossip no longer knows it.
-	 * Fails if the write fails.
+	 * Records a server and the names of its services. Call this before they are removed. `name` is undefined if gossip no
+	 * longer knows the server. Fails if the write fails.
 	 */
 	remember(server: { readonly id: string; readonly name: string | undefined; readonly address: string }): Promise<void>;
 	/**
@@ -27,7 +28,9 @@ export interface LostServers {
 
 export function createLostServers(parts: {
 	readonly store: StateStore;
-	/** Replaces autopilot's record if `index` is still its modifyIndex, and returns whether it did. */
+	/**
+	 * Replaces autopilot's record if its `modifyIndex` still equals `index` (check-and-set), and returns whether it did.
+	 */
 	readonly write: (content: AutopilotContent & WithLostServers, index: number) => Promise<boolean>;
 	readonly clock: Clock;
 	readonly logger: Logger;
@@ -48,7 +51,8 @@ export function createLostServers(parts: {
 
 	return {
 		async remember({ id, name: known, address }) {
-			// Keep an existing record, because the earlier attempt may have seen services that are now gone.
+			// If an earlier attempt already recorded the server, keep that record, because it may list services that have
+			// since been deregistered.
 			if (listed().some((each) => each.id === id)) return;
 
 			const name = known ?? store.nodeById(id)?.node ?? address;

@@ -23,15 +23,15 @@ export interface Cluster extends Omit<ServerRole, "duties" | "keeps" | "poolChan
 	/** Returns the servers in the gossip pool, including this one. */
 	servers(): readonly ServerMember[];
 	/**
-	 * Called when a member of the pool has changed. `hasExpired` means that it counts as having left only because it
-	 * failed days ago.
+	 * Called when a member of the pool has changed. `hasExpired` means that the member did not leave by itself: it failed
+	 * days ago, and gossip has now dropped it.
 	 */
 	memberChanged(member: AgentMemberRecord, hasExpired?: boolean): void;
 	/** Called after a snapshot replaced the state. */
 	restored(): void;
 	/**
-	 * Resolves once this server is the leader and the catalog matches the pool. Resolves immediately if this server
-	 * cannot win an election on its own.
+	 * On a server that is the only voter, resolves once it has become the leader and the catalog matches the pool. On all
+	 * other servers, resolves immediately.
 	 */
 	settled(): Promise<void>;
 }
@@ -74,6 +74,7 @@ export function openCluster(parts: {
 			network,
 			forget: parts.forceLeave,
 			lost: createLostServers({ store, write, clock, logger }),
+			// Index 0 writes the settings only if there are none yet.
 			writeAutopilot: async (content: AutopilotContent) => void (await write(content, 0)),
 		});
 
@@ -82,11 +83,13 @@ export function openCluster(parts: {
 		return createStandaloneRole({ ...common, nodeName: config.nodeName, keepsItself: config.acl.enabled, log });
 	}
 
+	/** Returns whether a node is a server that remains a cluster member even though gossip has dropped it. */
 	function isKept(node: string): boolean {
 		if (engine.raft === undefined || !keepsFailedServers(config) || !role.leadership.leads()) return false;
 		return role.serverPool.servers().some((server) => server.node === node);
 	}
 
+	/** Returns the agents that were removed from the cluster, and whose certificates are therefore rejected. */
 	function expelled() {
 		const admissions = (engine.raft ?? engine.etcd)?.store.enrollment.admissions() ?? [];
 		return admissions.filter(({ isRemoved }) => isRemoved);
@@ -117,8 +120,9 @@ export function openCluster(parts: {
 			});
 		},
 		memberChanged(member, hasExpired) {
-			if (member.tags["role"] === "consul" && readIncarnation(member.tags) !== (config.identity?.incarnation ?? 0))
-				return;
+			// Ignore servers of another incarnation, that is, from before or after a restore of the cluster.
+			const isServer = member.tags["role"] === "consul";
+			if (isServer && readIncarnation(member.tags) !== (config.identity?.incarnation ?? 0)) return;
 
 			role.poolChanged();
 			if (hasExpired && isKept(member.name)) return;

@@ -10,7 +10,10 @@ import type { RaftEngine } from "./raft-engine.ts";
 import type { RaftServerPool } from "./raft-server-pool.ts";
 import { type ServerMember, serverMember } from "./server-member.ts";
 
-/** The maximum number of configuration changes in one check. No cluster has this many servers. */
+/**
+ * The maximum number of configuration changes in one check. It only guards against an endless loop, because no cluster
+ * has this many servers.
+ */
 const stepsMax = 16;
 
 /** Creates the autopilot, which changes the Raft configuration to match the servers in the gossip pool. */
@@ -32,13 +35,13 @@ export function createRaftDuties(parts: {
 }): RaftDuties {
 	const { selfId, log, pool, admission, autopilot, forget, lost, keepsServers = false, clock, logger } = parts;
 	/**
-	 * Servers that left. Gossip forgets them immediately after `force-leave -prune`, but they are still in Raft's
-	 * configuration.
+	 * Servers that have left since the last check. They are remembered here because gossip forgets them immediately after
+	 * `force-leave -prune`, while they still have to be removed from Raft's configuration.
 	 */
 	const gone = new Map<string, ServerMember>();
 	const members = () => new Map([...gone, ...parts.members()]);
 
-	function gatherFacts(knowsPool: boolean): ClusterFacts {
+	function gatherFacts({ knowsPool }: { readonly knowsPool: boolean }): ClusterFacts {
 		const { servers } = log.cluster().configuration;
 		const health = pool.health();
 		const { mayJoin } = admission;
@@ -73,15 +76,15 @@ export function createRaftDuties(parts: {
 	}
 
 	async function applyStep(step: ServerStep): Promise<void> {
-		const { why, forget: forgotten, ...change } = step;
+		const { why, failedMemberName, ...change } = step;
 		const name = members().get(change.id)?.name ?? "(unknown)";
 		logger.info(`autopilot: ${change.kind}`, { server: name, id: change.id, why });
 		await log.changeConfiguration(change);
 
-		if (forgotten === undefined) return;
-		await forget(forgotten).catch((error: unknown) =>
+		if (failedMemberName === undefined) return;
+		await forget(failedMemberName).catch((error: unknown) =>
 			logger.warn("failed to remove a failed server from the gossip pool", {
-				server: forgotten,
+				server: failedMemberName,
 				error: errorMessage(error),
 			}),
 		);
@@ -99,7 +102,7 @@ export function createRaftDuties(parts: {
 			await stepDownIfReplica();
 
 			for (let count = 0; count < stepsMax; count++) {
-				const step = nextJoinStep(gatherFacts(false));
+				const step = nextJoinStep(gatherFacts({ knowsPool: false }));
 				if (step === undefined) break;
 				await applyStep(step);
 			}
@@ -110,12 +113,12 @@ export function createRaftDuties(parts: {
 			await lost.forgetReturned([...members().values()].filter(isBack));
 		},
 		async cleanUp(knowsPool) {
-			const current = gatherFacts(knowsPool);
+			const current = gatherFacts({ knowsPool });
 			for (const step of deadServers(current)) {
-				const { forget: name, ...removal } = step;
+				const { failedMemberName: name, ...removal } = step;
 				if (keepsServers && name !== undefined) {
-					// The server only loses its vote. It may just be restarting, so its node and services stay in the catalog,
-					// marked as failed.
+					// Remove the server from the Raft configuration, but not from gossip. It may just be restarting, so its node
+					// and services stay in the catalog, marked as failed.
 					await applyStep(removal);
 					continue;
 				}

@@ -17,7 +17,7 @@ export interface RaftEngine {
 	/** Handles Raft calls on a connection whose first byte has already been read. Resolves when the connection closes. */
 	serve(connection: Connection): Promise<void>;
 	/**
-	 * Sets the function that screens calls from other servers. It returns the reason for rejecting a call, or undefined
+	 * Sets the function that filters calls from other servers. It returns the reason for rejecting a call, or undefined
 	 * to accept it. Until it is set, all calls are rejected.
 	 */
 	refuseCalls(reason: (from: Peer) => string | undefined): void;
@@ -45,8 +45,8 @@ function scaledTimings({ raftMultiplier }: ClusterConfig): Timings {
 }
 
 /**
- * How long a caller stays admitted before it is looked up in the member list again. A leader makes thousands of calls
- * per second.
+ * How long a successful check of a calling server is cached. The check searches the member list, which is too slow for
+ * the thousands of calls per second that a leader makes.
  */
 const admittedMs = 1_000;
 
@@ -69,8 +69,8 @@ export function createRaftEngine(parts: {
 	/** Called when the log has stopped, because a newer version wrote data that this one cannot read. */
 	readonly onNewerData: () => void;
 	/**
-	 * Schedules a function to run after other work has had its turn. Waiting readers are woken in slices through this
-	 * function.
+	 * Schedules a function to run after other pending work. The store uses it to wake blocking queries in small groups,
+	 * so that they do not block the event loop.
 	 */
 	readonly wakeSlices: (slice: () => void) => void;
 	/** Returns the SHA-256 of a token's secret. */

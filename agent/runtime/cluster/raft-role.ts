@@ -18,13 +18,15 @@ import type { ReplicatedDependencies, ServerRole } from "./server-role.ts";
 import { reportCopiedServers, serversById } from "./servers-by-id.ts";
 import { waitForLeader } from "./wait-for-leader.ts";
 
-/** The timeout for asking another server whether it has a log. */
+/** The timeout for querying another server about its log. */
 const peersTimeoutMs = 5_000;
 
 /** How long server addresses are cached before they are looked up in the member list again. */
 const addressCacheMs = 1_000;
 
-/** A server that joins the pool is normally added to the cluster within this time. */
+/**
+ * A server that joins the pool is normally added to the cluster within this time. If it is not, a warning is logged.
+ */
 const joinedWithinMs = 10_000;
 
 type Dependencies = ReplicatedDependencies<RaftEngine>;
@@ -37,6 +39,7 @@ interface RaftView {
 	readonly members: () => ReadonlyMap<string, ServerMember>;
 }
 
+/** The process of bootstrapping or joining a cluster. `ServerRole` documents its methods. */
 interface ClusterFormation {
 	joinTried(): void;
 	poolChanged(): void;
@@ -169,11 +172,13 @@ function findRefusalReason(
 	{ id, address }: Peer,
 ): string | undefined {
 	const member = members().get(id);
+	// A second server with the same ID at another address was started from a copy of the first one's data directory.
 	const isCopy = member?.address !== address && servers().some((each) => each.id === id && each.address === address);
 	if (member?.status === "alive" && isCopy) return `${member.name} has the same ID, and was in the cluster first`;
 
 	if (member !== undefined) return member.engine === "raft" ? undefined : "it is not a disco server with the same log";
 
+	// Gossip may not have found the caller yet, so also accept servers that are in the Raft configuration.
 	const known = log.cluster().configuration.servers.some((server) => server.id === id);
 	return known ? undefined : "it is not in the gossip pool";
 }
@@ -193,8 +198,8 @@ function formCluster(deps: Dependencies, { isRunning }: RaftView): ClusterFormat
 	let reminder: Timer | undefined;
 
 	/**
-	 * Logs how to form a cluster. Without `bootstrap_expect`, a server with an empty log silently waits until a cluster
-	 * adds it.
+	 * Logs how to form a cluster if this server is still not in one. Otherwise a server with an empty log and no
+	 * `bootstrap_expect` would wait silently until a cluster adds it.
 	 */
 	function remind(): void {
 		if (hasLog() || !isRunning()) return;
@@ -248,8 +253,8 @@ function formCluster(deps: Dependencies, { isRunning }: RaftView): ClusterFormat
 
 function createServerLocator(members: RaftView["members"], clock: Dependencies["clock"]) {
 	/**
-	 * Caches the servers for `locate` until the pool changes. A pool can have thousands of members, and Raft makes
-	 * thousands of calls per second.
+	 * Caches the servers for `locate`, for `addressCacheMs` or until the pool changes. Listing them for each call would
+	 * be too slow, because a pool can have thousands of members, and Raft makes thousands of calls per second.
 	 */
 	let cached: { readonly members: ReadonlyMap<string, ServerMember>; readonly untilMs: number } | undefined;
 

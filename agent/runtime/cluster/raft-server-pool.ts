@@ -25,7 +25,9 @@ export function createRaftServerPool(parts: {
 	>;
 	/** Returns the servers in the gossip pool by ID. */
 	readonly members: () => ReadonlyMap<string, ServerMember>;
-	/** Returns the name of a server that gossip has forgotten, if the cluster has a list of its members. */
+	/**
+	 * Returns the name of a server that gossip has forgotten, from the cluster's list of admitted agents if there is one.
+	 */
 	readonly admittedName?: (id: string) => string | undefined;
 	readonly limits: () => HealthLimits;
 	/** The longest time between two heartbeats. A healthy follower may be silent for this long. */
@@ -64,6 +66,7 @@ export function createRaftServerPool(parts: {
 			const member = known.get(server.id);
 			const serverProgress = server.leader ? { matchIndex: commitIndex, silentMs: 0 } : followerProgress.get(server.id);
 			const { matchIndex, silentMs } = serverProgress ?? { matchIndex: 0, silentMs: Number.MAX_SAFE_INTEGER };
+			// If the entry is no longer in the log, it has no known term, so report the current one.
 			const lastTerm = log.termAt(matchIndex) ?? (matchIndex === 0 ? 0 : term);
 
 			const healthy =
@@ -100,7 +103,8 @@ export function createRaftServerPool(parts: {
 		observe: () => void health(),
 		reset: () => times.clear(),
 		remove: async (id) => {
-			// Raft allows one change at a time, and autopilot may just have made one.
+			// Raft allows only one uncommitted configuration change, and autopilot may just have made one, so wait until it
+			// is committed.
 			while (log.cluster().configurationIndex > log.cluster().commitIndex) await log.barrier();
 
 			const remainingVoters = servers().filter((server) => server.voter && server.id !== id);

@@ -10,7 +10,10 @@ export interface ServerMember {
 	/** `host:port` of its server port. */
 	readonly address: string;
 	readonly status: AgentMemberRecord["status"];
-	/** The number of servers that it waits for before the first election, or 0 if it does not wait. */
+	/**
+	 * Its `bootstrap_expect`: the number of servers that it waits for before the first election, or 0 if it does not
+	 * wait.
+	 */
 	readonly expect: number;
 	/** Whether it was started with `-bootstrap` and therefore started a cluster on its own. */
 	readonly bootstrap: boolean;
@@ -20,11 +23,14 @@ export interface ServerMember {
 	 * compatible with.
 	 */
 	readonly version: string;
-	/** The engine that replicates its log. Servers with different engines do not share their state. */
+	/**
+	 * What stores its log: disco's own Raft, etcd, or Consul's Raft if it is a Consul server. Servers with different
+	 * engines do not share their state.
+	 */
 	readonly engine: "raft" | "etcd" | "consul";
 	/**
-	 * Whether its `build` tag contains a disco version. Such servers support the commands that were added after the log's
-	 * first release.
+	 * Whether it supports the log commands that the earliest disco servers lacked, such as those for ACLs. Servers that
+	 * do include the disco version in their `build` tag (`CONSUL_VERSION:DISCO_VERSION:disco`).
 	 */
 	readonly knowsNewCommands: boolean;
 	/** The newest data format that it supports. */
@@ -67,7 +73,7 @@ export function serverMember(
 		version,
 		engine: isDisco ? discoEngine : "consul",
 		knowsNewCommands: /^[^:]+:\d[^:]*:disco$/.test(tags["build"] ?? ""),
-		// Servers with formats 1 to 3 do not announce their format.
+		// Servers with formats 1 to 3 do not announce their format, so assume 3.
 		dataFormat: parseInteger(tags["disco_data"]) ?? 3,
 		datacenter,
 	};
@@ -82,7 +88,10 @@ export function serversInDatacenter(members: readonly AgentMemberRecord[], datac
 	return serversInAllDatacenters(members).filter((server) => server.datacenter === datacenter);
 }
 
-/** Returns the servers of all datacenters, except those of other incarnations. The first member must be this agent. */
+/**
+ * Returns the servers of all datacenters, except those that belong to another incarnation of their cluster (each
+ * restore starts a new incarnation). The first member must be this agent.
+ */
 export function serversInAllDatacenters(members: readonly AgentMemberRecord[]): DatacenterServer[] {
 	return withoutOtherIncarnations(members)
 		.map(serverMember)

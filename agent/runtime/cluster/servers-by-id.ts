@@ -2,9 +2,9 @@ import type { Logger } from "../../../lib/log/index.ts";
 import type { ServerMember } from "./server-member.ts";
 
 /**
- * Indexes servers by ID. Several servers can share an ID if a data directory was copied. A live server then wins, and
- * among live servers, the one at the address in the Raft configuration (`addressOf`). Otherwise the copy would take
- * over the original's vote.
+ * Indexes servers by ID. Several servers can share an ID if a data directory was copied. In that case a live server is
+ * preferred, and then the one at the address in the Raft configuration (`configuredAddress`), so that the copy cannot
+ * take over the original's vote.
  */
 export function serversById(
 	servers: readonly ServerMember[],

@@ -7,8 +7,9 @@ import type { ServerMember } from "./server-member.ts";
 import type { ServerRole } from "./server-role.ts";
 
 /**
- * Creates the role of a server that keeps its state in memory (`-dev`) and is therefore always the leader. Its health
- * in the catalog comes from its own registration or, with `keepsItself`, from gossip, as in a cluster.
+ * Creates the role of a server that keeps its state in memory (`-dev`) and is therefore always the leader. Normally the
+ * agent registers its own node's health in the catalog. With `managesOwnHealth`, the leader's duties write it from
+ * gossip instead, as in a cluster.
  */
 export function createStandaloneRole(parts: {
 	readonly self: Peer;

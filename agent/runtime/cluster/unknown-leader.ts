@@ -2,7 +2,7 @@ import type { Clock, Timer } from "../../../lib/env/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { Peer } from "../../raft/index.ts";
 
-/** How often a server looks for the leader in the gossip pool. */
+/** How often a server checks that the leader is in the gossip pool. */
 const compareMs = 10_000;
 /** How long the leader may be missing from the gossip pool, for example while it starts. */
 const missingMsMax = 60_000;
@@ -15,6 +15,7 @@ export function reportUnknownLeader(parts: {
 	readonly self: Peer;
 	/** Returns the leader according to etcd. */
 	readonly leader: () => Peer | undefined;
+	/** Returns whether a server with this ID is in the gossip pool. */
 	readonly isKnown: (id: string) => boolean;
 	readonly clock: Clock;
 	readonly logger: Logger;
@@ -34,9 +35,8 @@ export function reportUnknownLeader(parts: {
 		}
 
 		const nowMs = clock.monotonicMs();
-		const since = missing?.id === leader.id ? missing : { id: leader.id, sinceMs: nowMs };
-		missing = since;
-		if (nowMs - since.sinceMs < missingMsMax || loggedLeaderId === leader.id) return;
+		if (missing?.id !== leader.id) missing = { id: leader.id, sinceMs: nowMs };
+		if (nowMs - missing.sinceMs < missingMsMax || loggedLeaderId === leader.id) return;
 
 		loggedLeaderId = leader.id;
 		logger.error(

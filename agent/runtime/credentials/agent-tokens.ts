@@ -58,15 +58,15 @@ function mergeTokens({ tokens }: AclConfig, persisted: PersistedTokens, logger: 
 	return Object.fromEntries(
 		agentTokenNames.map((name) => {
 			const configured = tokens[configKeys[name]];
-			const { [name]: found = "" } = persisted;
+			const { [name]: stored = "" } = persisted;
 
-			if (found !== "" && configured !== "" && found !== configured) {
+			if (stored !== "" && configured !== "" && stored !== configured) {
 				logger.warn(
 					`acl.tokens.${name} is ignored, because another token was set later and is stored in the data directory; change it with \`disco acl set-agent-token ${name}\``,
 				);
 			}
 
-			return [name, found || configured];
+			return [name, stored || configured];
 		}),
 	) as Tokens;
 }

@@ -27,8 +27,8 @@ export interface AutoEncrypt {
 type PemTexts = NonNullable<RuntimeConfig["tls"]["internalRpc"]["texts"]>;
 
 /**
- * Asks the servers in `retry_join` for a certificate until one replies, and keeps renewing it. `onChange` is called
- * after each new certificate.
+ * Requests a certificate from the servers in `retry_join`, retrying until one replies, and keeps renewing it.
+ * `onChange` is called after each new certificate.
  */
 export function startAutoEncrypt(
 	config: RuntimeConfig,
@@ -62,6 +62,7 @@ export function startAutoEncrypt(
 		logger.info("got a certificate from a server", { expires: validTo });
 
 		const fraction = renewalWindow.first + random.next() * (renewalWindow.last - renewalWindow.first);
+		// Wait at least a minute, so that a short-lived certificate does not cause a busy loop.
 		return Math.max(pauseMsMax, (Date.parse(validTo) - clock.nowMs()) * fraction);
 	}
 
@@ -114,7 +115,8 @@ async function requestCertificate(
 
 	const errors: string[] = [];
 	for (const address of await discoverAddresses([...join.start, ...join.retry], { variables: process.env, logger })) {
-		// These are gossip addresses, so drop their ports. The server port is the same on all agents.
+		// These are gossip addresses, so remove their ports. The servers are assumed to use the same server port as this
+		// agent's configuration.
 		const host = address.replace(/^\[(.*)\](?::\d+)?$/, "$1").replace(/^([^:]*):\d+$/, "$1");
 		try {
 			const connection = await connect(config, { host, port: ports.server });

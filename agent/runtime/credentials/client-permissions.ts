@@ -18,11 +18,12 @@ import {
 export interface ClientPermissionsOptions {
 	readonly config: AclConfig;
 	readonly datacenter: string;
-	/** Asks a server for the token with this secret. An empty secret stands for the anonymous token. */
+	/** Fetches the token with this secret from a server. An empty secret stands for the anonymous token. */
 	readonly readToken: (secret: string) => Promise<AclExpandedToken | undefined>;
 	/**
-	 * Returns what the token grants according to this server's replicated policies and roles, or undefined if one of them
-	 * has not been replicated yet. A client agent has no replicas and uses the policies and roles in the reply.
+	 * Set only on servers in a secondary datacenter. Returns what the token grants according to the locally replicated
+	 * policies and roles, or undefined if one of them has not been replicated yet. A client agent has no replicas and
+	 * uses the policies and roles in the reply.
 	 */
 	readonly copiedGrants?: (reply: AclExpandedToken) => Granted | undefined;
 	readonly clock: Clock;
@@ -43,7 +44,7 @@ const unknownAccessorId = "primary-dc-down";
 /** Error codes that concern the token itself. Any other code means that no server could handle the request. */
 const tokenErrorCodes: ReadonlySet<string> = new Set(["ACL_NOT_FOUND", "ACL_ROOT_DENIED", "PERMISSION_DENIED"]);
 
-/** How long a result that no server has confirmed stays valid. */
+/** How long callers may rely on permissions that no server has confirmed, such as those from `down_policy`. */
 const unconfirmedMs = 1_000;
 
 interface CachedPermissions extends RemotePermissions {
@@ -55,8 +56,9 @@ interface CachedPermissions extends RemotePermissions {
 }
 
 /**
- * Resolves the permissions of tokens on a client agent. It asks a server and caches the reply for the shortest of
- * `token_ttl`, `policy_ttl` and `role_ttl` that applies to the token. While no server responds, `down_policy` applies.
+ * Resolves the permissions of tokens on a client agent. It fetches each token from a server and caches the reply for
+ * the shortest of `token_ttl`, `policy_ttl` and `role_ttl` that applies to the token. While no server responds,
+ * `down_policy` applies.
  */
 export function createClientPermissions(options: ClientPermissionsOptions): RemotePermissionsSource {
 	return new ClientPermissions(options);
@@ -141,7 +143,8 @@ class ClientPermissions implements RemotePermissionsSource {
 			throw error;
 		}
 
-		// A server enforces its own configuration, even if ACLs are off in the primary datacenter.
+		// A client agent allows everything while the servers have ACLs off. A server in a secondary datacenter (which has
+		// `replicatedGrants`) enforces its own configuration, even if ACLs are off in the primary datacenter.
 		if (errorCode(error) === "ACL_OFF" && copiedGrants === undefined) {
 			if (this.#offUntilMs === 0) logger.warn("ACLs are off on the servers, so this agent allows every request");
 			this.#offUntilMs = clock.monotonicMs() + aclOffMs;
@@ -165,6 +168,7 @@ class ClientPermissions implements RemotePermissionsSource {
 		return this.#unconfirmed(this.#downPermissions);
 	}
 
+	/** Returns permissions that no server has confirmed, which callers may rely on only for `unconfirmedMs`. */
 	#unconfirmed({
 		accessorId,
 		permissions,
@@ -174,8 +178,8 @@ class ClientPermissions implements RemotePermissionsSource {
 	}
 
 	/**
-	 * Recomputes cached permissions from the current replicas of policies and roles. Returns undefined if a server must
-	 * be asked again. While large policies are being compiled, it returns a promise, and the caller must try again once
+	 * Recomputes cached permissions from the current replicas of policies and roles. Returns undefined if the token must
+	 * be fetched again. While large policies are being compiled, it returns a promise, and the caller must try again once
 	 * that resolves.
 	 */
 	#applyReplicas(cached: CachedPermissions): CachedPermissions | undefined | Promise<unknown> {

@@ -25,7 +25,7 @@ export function enrollmentSettings(
 	parts: {
 		/** Returns `host:port` of each server's server port. */
 		readonly servers: () => readonly string[];
-		// Returns the members of the gossip pool.
+		/** Returns the members of the gossip pool. */
 		readonly members: () => readonly AgentMemberRecord[];
 		readonly keyring: () => OperatorEndpoints["keyring"];
 		readonly pool: () => Pick<LanPool, "createKey" | "keyWithReference"> | undefined;
@@ -50,7 +50,7 @@ export function enrollmentSettings(
 		async gossipKey() {
 			const request = { operation: "list-keys", relayFactor: 0, localOnly: true, isForwarded: false } as const;
 			const [report] = (await parts.keyring()?.(request, { datacenter: "", token: "" })) ?? [];
-			// Maps each key to the number of agents that encrypt with it.
+			// Return the key that most agents encrypt with. `primaryKeys` maps each key to the number of those agents.
 			const inUse = Object.entries(report?.primaryKeys ?? {}).toSorted(([, a], [, b]) => b - a);
 			return inUse[0]?.[0] ?? gossip.key;
 		},
@@ -65,6 +65,7 @@ export function enrollmentSettings(
 				.members()
 				.filter(({ status }) => status !== "left")
 				.map(toPoolAgent),
+		// Returns the names of the agents that reply to a key query with an error, because they have no gossip key.
 		async withoutKey() {
 			const request = { operation: "list-keys", relayFactor: 0, localOnly: true, isForwarded: false } as const;
 			const [report] = (await parts.keyring()?.(request, { datacenter: "", token: "" })) ?? [];
@@ -84,13 +85,20 @@ function toPoolAgent({ name, address, status, tags }: AgentMemberRecord): PoolAg
 	};
 }
 
-/** Returns the seal key of the current signing key, or undefined if the cluster does not have its own CA. */
+/**
+ * Returns the seal key, which decrypts the CA's current signing key. Returns undefined if the cluster does not have its
+ * own CA.
+ */
 export function currentSealKey({ identity, dataDir }: RuntimeConfig, store: StateStore): string | undefined {
 	const signer = store.enrollment.get().value?.signer;
 	if (identity?.authorityKey === undefined || signer === undefined) return identity?.authorityKey?.sealKey;
 	return unlockSealKey(signer, signerAccess(readIdentity(dataDir) ?? identity));
 }
 
+/**
+ * Returns what enrollment needs to know about other datacenters: the WAN addresses of this datacenter's servers, and
+ * how to reach the primary datacenter.
+ */
 function enrollmentElsewhere(
 	{ identity, datacenter }: RuntimeConfig,
 	parts: Pick<Parameters<typeof enrollmentSettings>[1], "wanMembers" | "replicationToken" | "enrollmentOf">,
@@ -102,6 +110,7 @@ function enrollmentElsewhere(
 
 			const { primary, domain } = identity;
 			const reachable = wanAddresses(parts.wanMembers(), primary.datacenter);
+			// Fall back to the addresses in the identity file if no server of the primary datacenter is alive in the pool.
 			const known = reachable.join.length === 0 ? primary : reachable;
 			const token = parts.replicationToken();
 
@@ -141,8 +150,9 @@ export function removedNodes({ enrollment }: StateStore): ReadonlySet<string> {
 }
 
 /**
- * Returns a function that checks a certificate that the CA has signed. It returns the reason for rejecting the
- * certificate (for example, its agent was removed, or it belongs to a service), or undefined.
+ * Returns a function that checks whether a validly signed certificate must be rejected anyway, for example because its
+ * agent was removed or because it belongs to a service. The function returns the reason, or undefined to accept the
+ * certificate.
  */
 export function refuseRemoved(store: StateStore): (certificate: X509Certificate) => string | undefined {
 	const isRemoved = (id: string | undefined) => id !== undefined && store.enrollment.admission(id)?.isRemoved === true;
@@ -152,17 +162,16 @@ export function refuseRemoved(store: StateStore): (certificate: X509Certificate)
 		if (/URI:spiffe:\/\/[^,]*\/svc\//.test(subjectAltName))
 			return "it has the certificate of a service; agents need their own";
 
-		if (isRemoved(/URI:urn:uuid:([\da-f-]{36})/i.exec(subjectAltName)?.[1]))
-			return "its agent was removed from the cluster";
+		const nodeId = /URI:urn:uuid:([\da-f-]{36})/i.exec(subjectAltName)?.[1];
+		if (isRemoved(nodeId)) return "its agent was removed from the cluster";
 
 		const { revoked = [] } = store.enrollment.get().value ?? {};
 		if (revoked.length > 0 && listIssuers(certificate).some((each) => revoked.includes(each)))
 			return "its CA was revoked after being compromised";
 
 		// The CA of another datacenter has that datacenter's ID in its name.
-		return isRemoved(/^CN=disco \S+ ([\da-f-]{36})$/im.exec(issuer)?.[1])
-			? "its datacenter was removed from the cluster"
-			: undefined;
+		const datacenterId = /^CN=disco \S+ ([\da-f-]{36})$/im.exec(issuer)?.[1];
+		return isRemoved(datacenterId) ? "its datacenter was removed from the cluster" : undefined;
 	};
 }
 
@@ -171,7 +180,8 @@ export function refuseRemoved(store: StateStore): (certificate: X509Certificate)
  * intermediate CA.
  */
 function listIssuers(leaf: X509Certificate): readonly string[] {
-	// An agent sends all the CAs that it trusts, including those that did not sign its certificate.
+	// An agent sends all the CAs that it trusts, including those that did not sign its certificate. So collect them
+	// first, and then follow only the actual issuers.
 	const sent = new Set<X509Certificate>();
 	for (let next = leaf.issuerCertificate; next !== undefined; next = next.issuerCertificate) sent.add(next);
 

@@ -13,16 +13,20 @@ import {
 	routesKeyAbility,
 } from "../../security/identity/index.ts";
 
-/** How long a call waits for a change. */
+/** How long the blocking query waits for a change. */
 const waitMsMax = 300_000;
+/**
+ * The shorter wait that applies while a server reports agents without TLS, so that the leader's list of them stays
+ * current.
+ */
 const plainWaitMsMax = 5_000;
 /** The delay after the first failure. It doubles each time, up to the maximum. */
 const retryDelay = { firstMs: 1_000, maxMs: 60_000 };
 /** The number of consecutive failures after which a warning is logged. */
 const failuresBeforeWarning = 8;
 /**
- * The number of consecutive failures after which the agent may have missed a change that it needs in order to talk to
- * the servers.
+ * After this many consecutive failures, `onLost` is called: the agent may have missed a change that it needs in order
+ * to reach the servers.
  */
 const failuresBeforeLost = 3;
 
@@ -33,8 +37,8 @@ export interface ClusterFollower {
 }
 
 /**
- * Follows changes to the cluster's enrollment. It learns which CAs to trust, stores them in the identity file, and
- * reports to the leader which certificates and keys this agent uses.
+ * Watches the cluster's CAs, keys and security stage with a blocking query to the leader. Changed CAs are stored in the
+ * identity file. Each query also reports to the leader which certificates and keys this agent uses.
  */
 export function followCluster(
 	dataDir: string,
@@ -44,7 +48,10 @@ export function followCluster(
 		readonly token: () => string;
 		/** Makes the agent use the changed identity. */
 		readonly onChanged: () => Promise<void>;
-		/** Returns additional fields for the report. A server that reports agents without TLS reports again sooner. */
+		/**
+		 * Returns additional fields for the report. `plainPeers` lists the agents that still connect to this server without
+		 * TLS.
+		 */
 		readonly report: () => Pick<FollowReport, "stage" | "plainPeers">;
 		/** Called with each reply, once its CAs are in use. */
 		readonly onFollowed: (response: FollowResult) => Promise<void> | void;
@@ -97,9 +104,11 @@ export function followCluster(
 			try {
 				await followOnce();
 				failures = 0;
-				// The index is 0 before the first reply, and while the agent has no identity.
+				// Start the next blocking query immediately. If the index is 0, as it is while the agent has no identity, the
+				// query would not block, so pause first.
 				if (index > 0) continue;
 			} catch (error) {
+				// The call was aborted by `stop` or `reportAgain`, which is not a failure.
 				if (currentCall.signal.aborted) continue;
 
 				failures++;

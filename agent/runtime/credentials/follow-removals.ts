@@ -34,10 +34,12 @@ export async function followRemovals(deps: ServerDependencies, store: StateStore
 	opened.push(elsewhere.close);
 
 	const refuseOwn = refuseRemoved(store);
+	// Install the certificate check. The returned function applies it again to the open connections.
 	const closeRefused = rpcTls.judge(
 		(certificate) => refuseOwn(certificate) ?? elsewhere.findRefusalReason(certificate),
 	);
 
+	// Servers in other datacenters fetch this datacenter's list of removed agents when the tag changes.
 	const announce = () => deps.pool()?.setTag(removedTag, hashRemovedIds(removedIds(store)));
 	const changed = () => {
 		closeRefused();

@@ -12,6 +12,9 @@ import type { EnrollmentChange, StateStore } from "../../state/index.ts";
 
 const retryMs = 200;
 const writeOptions = { datacenter: "", token: "" };
+/** The `isNew` argument of `setToken`. */
+const isNew = true;
+
 export const managementTokenInput = {
 	accessorId: "",
 	name: "",
@@ -55,7 +58,8 @@ export function foundCluster(
 			usedToken: "",
 		});
 
-		// In a cluster that was previously open, only this token can create join tokens until access control is on.
+		// An existing cluster that is being secured (it has a `stage`) needs its management token now, because no other
+		// token can create join tokens until access control is on.
 		if (identity?.stage !== undefined) await addManagementToken(identity.founding?.managementToken ?? "", store, acl);
 		await forgetOthers();
 
@@ -76,7 +80,9 @@ export function foundCluster(
 		logger.info("created the cluster", { datacenter });
 	}
 
-	/** Forgets servers that were killed while they were creating a CA for this cluster. */
+	/**
+	 * Removes the admissions and tokens that other servers left behind if they were killed while securing this cluster.
+	 */
 	async function forgetOthers(): Promise<void> {
 		if (identity?.stage === undefined) return;
 		const others = store.enrollment.admissions().filter(({ nodeId }) => nodeId !== identity.nodeId);
@@ -108,7 +114,7 @@ export function foundCluster(
 			templatedPolicies: purpose === "dns" ? [{ template: "builtin/dns", name: "", datacenters: [] }] : [],
 		};
 
-		return (await acl.setToken(input, true, writeOptions)).accessorId;
+		return (await acl.setToken(input, isNew, writeOptions)).accessorId;
 	}
 
 	/** Creates the tokens for the tools on this machine, unless they exist. Returns their accessor IDs. */
@@ -118,10 +124,9 @@ export function foundCluster(
 			const secretId = tokens[tool];
 			if (secretId === undefined) continue;
 
-			const known = store.acl.tokens.withSecret(secretId).value;
-			accessorIds.push(
-				(known ?? (await acl.setToken(toolTokenInput(tool, nodeName, secretId), true, writeOptions))).accessorId,
-			);
+			const existing = store.acl.tokens.withSecret(secretId).value;
+			const token = existing ?? (await acl.setToken(toolTokenInput(tool, nodeName, secretId), isNew, writeOptions));
+			accessorIds.push(token.accessorId);
 		}
 		return accessorIds;
 	}
@@ -141,9 +146,10 @@ export function foundCluster(
 /** Creates a token with full permissions, unless a token with this secret already exists. */
 export async function addManagementToken(secretId: string, store: StateStore, acl: AclEndpoints): Promise<void> {
 	if (secretId === "" || store.acl.tokens.withSecret(secretId).value !== undefined) return;
-	await acl.setToken({ ...managementTokenInput, secretId }, true, writeOptions);
+	await acl.setToken({ ...managementTokenInput, secretId }, isNew, writeOptions);
 }
 
+/** Returns the record that lists the first server as a member of its cluster. */
 function firstAdmission(identity: Identity, accessorIds: readonly string[], nowMs: number) {
 	const certificate = new X509Certificate(identity.certificate);
 	return {

@@ -1,4 +1,6 @@
-/** The agent's own tokens, and the permissions of the tokens that its clients send. */
+/**
+ * Manages the agent's own tokens and certificates, and resolves the permissions of the tokens that its clients send.
+ */
 export { openAgentTokens, type ReloadableTokens } from "./agent-tokens.ts";
 export { type AutoEncrypt, startAutoEncrypt } from "./auto-encrypt.ts";
 export { createClientPermissions } from "./client-permissions.ts";

@@ -30,7 +30,10 @@ export function keepIdentity(
 	const { dataDir } = config;
 	const current = () => store?.enrollment.get().value;
 
-	/** Stores the signing key, so that a server can renew its own certificate when no other server responds. */
+	/**
+	 * Copies the CA's signing key from the state to the identity file, so that a server can renew its own certificate
+	 * when no other server responds.
+	 */
 	async function keepCaKey(): Promise<void> {
 		const signer = current()?.signer;
 		if (signer === undefined) return;
@@ -57,8 +60,9 @@ export function keepIdentity(
 		...deps,
 		report: stages.report,
 		onLost: (why) => {
-			// An agent that was killed while renewing its certificate may hold one from a CA that has since been removed.
-			// Apart from that, only a stage change can cut an agent off from the servers that it sees.
+			// Renew the certificate only if that can help. There are two such cases: the agent missed a stage change while
+			// the cluster was being secured, or it was killed during a renewal and its certificate is from a CA that has
+			// since been removed.
 			if (stages.report().stage !== undefined || why.includes("certificate")) renewal.lost();
 		},
 		onFollowed: async ({ signerId, spreadMs, stage, routesKeyId }) => {

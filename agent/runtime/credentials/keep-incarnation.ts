@@ -3,8 +3,9 @@ import type { AgentContext } from "../agent-context.ts";
 import type { LanPool } from "../pool/index.ts";
 
 /**
- * Stores the cluster's incarnation in the agent's identity file and gossip tags. All components use those tags to
- * choose their servers.
+ * Keeps the cluster's incarnation up to date in the agent's identity file and gossip tags. Each restore of a cluster
+ * starts a new incarnation, and agents use only servers whose tag matches their own, so that they ignore servers that
+ * still have the old data.
  */
 export function keepIncarnation({ config, active, clock, logger, opened }: AgentContext, pool: LanPool): void {
 	const follower = followIncarnations(config.identity ?? {}, {

@@ -11,9 +11,9 @@ import { createClientPermissions } from "./client-permissions.ts";
 const fromThisServer = { datacenter: "", consistency: "stale", minIndex: 0, maxWaitMs: 0 } as const;
 
 /**
- * Resolves the permissions of global tokens on a server that does not replicate them from the primary datacenter. `acl`
- * reads the tokens from there. Policies and roles come from this server's replicas, so changes to them apply as soon as
- * they are replicated.
+ * Resolves the permissions of global tokens on a server that does not replicate them from the primary datacenter. The
+ * `acl` endpoints fetch each token from the primary. Policies and roles come from this server's replicas, so changes to
+ * them apply as soon as they are replicated.
  */
 export function primaryPermissions({
 	config,
@@ -37,9 +37,14 @@ export function primaryPermissions({
 	return (secret) => source.permissionsOf(secret);
 }
 
+/**
+ * Returns what a token grants according to this server's tables, or undefined if one of its policies or roles has not
+ * been replicated yet.
+ */
 function copiedGrants(tables: AclTables, { token, policies }: AclExpandedToken): Granted | undefined {
 	const toIds = (links: readonly { readonly id: string }[]) => links.map(({ id }) => id);
-	// The synthetic policies for identities and templates are not stored in any table.
+	// Skip the policies that are generated from identities and templates. They are not stored in any table, so their
+	// index is 0.
 	const stored = policies.filter(({ createIndex }) => createIndex > 0);
 	const content = { ...token, policies: toIds(token.policies), roles: toIds(token.roles) };
 

@@ -2,9 +2,9 @@ import type { AgentTokens, LocalAgent, LocalCheck, LocalService } from "../../lo
 import type { Permission, PermissionsSource } from "../../security/policy/index.ts";
 
 /**
- * Checks whether the tokens of this agent's registrations may write them. The results are ignored: the point is that
- * each check records any access that has no matching rule. Otherwise a denial would not show up until a registration
- * changes, which can take days.
+ * Runs the permission check for each service and check that is registered with this agent, and ignores the results. The
+ * purpose is the side effect: a permission check records every access that no ACL rule covers, for `disco acl suggest`.
+ * Otherwise a missing rule would go unnoticed until the registration is next written, which can take days.
  */
 export async function recordRegistrationUses(
 	local: Pick<LocalAgent, "services" | "checks">,
@@ -15,6 +15,7 @@ export async function recordRegistrationUses(
 	},
 ): Promise<void> {
 	const { permissions, tokens, nodeName } = parts;
+	// For each token, the permissions that it needs, keyed by `RESOURCE NAME`.
 	const neededBySecret = new Map<string, Map<string, Permission>>();
 
 	function add({ token, source }: LocalService | LocalCheck, resource: "service" | "node", name: string): void {
@@ -31,7 +32,10 @@ export async function recordRegistrationUses(
 	}
 
 	for (const [secret, needed] of neededBySecret) {
-		const { permissions: found } = await permissions.permissionsOf(secret);
-		for (const [key, permission] of needed) found.allows(permission, key.slice(key.indexOf(" ") + 1));
+		const { permissions: granted } = await permissions.permissionsOf(secret);
+		for (const [key, permission] of needed) {
+			const name = key.slice(key.indexOf(" ") + 1);
+			granted.allows(permission, name);
+		}
 	}
 }

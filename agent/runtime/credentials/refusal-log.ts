@@ -11,7 +11,8 @@ const rememberedMax = 1_000;
 const reasonLengthMax = 200;
 
 /**
- * Returns a function that logs rejected join requests. Anyone can send any number of them, so most are only counted.
+ * Returns a function that logs rejected join requests. Anyone can send any number of them, so the log is rate-limited:
+ * repeated rejections are only counted, and the count is included in the next line for the same address and reason.
  */
 export function createRefusalLog(clock: Clock, logger: Logger): (from: string, why: string) => void {
 	const logged = new BoundedMap<string, { readonly loggedMs: number; repeated: number }>({ entriesMax: rememberedMax });

@@ -38,18 +38,18 @@ export interface RemovedElsewhere {
 }
 
 /**
- * Learns which agents other datacenters have removed, and stores their IDs in a file, so that they are still rejected
- * while their datacenter is unavailable. A datacenter can list only its own agents, and only the primary can list other
- * datacenters.
+ * Fetches the lists of agents that other datacenters have removed, and stores them in a file, so that those agents are
+ * still rejected while their datacenter is unavailable. Each list applies only to the agents of the datacenter that
+ * sent it. Only the primary datacenter's list can remove whole datacenters.
  */
 export async function openRemovedElsewhere(parts: {
-	/** Undefined if nothing is stored. */
+	/** The file for the lists. Undefined if they are not stored. */
 	readonly path: string | undefined;
 	readonly datacenter: string;
 	readonly primaryDatacenter: string;
 	/** Returns the members of the WAN pool, this server first. */
 	readonly members: () => readonly AgentMemberRecord[];
-	/** Returns the `removedIds` of a server. */
+	/** Fetches the result of `removedIds` from the server at this address. */
 	readonly ask: (datacenter: string, address: string) => Promise<readonly string[]>;
 	readonly onChanged: () => void;
 	readonly disk: Pick<Disk, "read" | "writeAtomic">;
@@ -80,6 +80,7 @@ export async function openRemovedElsewhere(parts: {
 			const lists = Object.fromEntries([...removed].map(([name, each]) => [name, [...each]]));
 			return disk.writeAtomic(path, new TextEncoder().encode(JSON.stringify(lists)));
 		};
+		// Write after the previous write has finished, whether or not it succeeded.
 		saving = saving.then(save, save);
 		await saving;
 	}
@@ -93,8 +94,9 @@ export async function openRemovedElsewhere(parts: {
 
 		for (const { id, datacenter, address, status } of serversInAllDatacenters(pool)) {
 			const tag = tags.get(id);
-			const needsFetch = tag !== undefined && tag !== fetchedTags.get(id) && !inFlight.has(id);
-			if (!needsFetch || status !== "alive" || datacenter === parts.datacenter || isRemoved(datacenter, id)) continue;
+			const hasChanged = tag !== undefined && tag !== fetchedTags.get(id);
+			if (!hasChanged || inFlight.has(id)) continue;
+			if (status !== "alive" || datacenter === parts.datacenter || isRemoved(datacenter, id)) continue;
 
 			inFlight.add(id);
 			fetchRemovals(datacenter, address).then(
@@ -124,7 +126,10 @@ export async function openRemovedElsewhere(parts: {
 			const datacenter = /DNS:(?:server|client)\.([^.,]+)\./.exec(subjectAltName)?.[1] ?? "";
 
 			if (isRemoved(datacenter, id)) return `its agent was removed from datacenter ${datacenter}`;
-			return isRemoved(parts.primaryDatacenter, /^CN=disco \S+ ([\da-f-]{36})$/im.exec(issuer)?.[1])
+
+			// The CA of a secondary datacenter has that datacenter's ID in its name.
+			const datacenterId = /^CN=disco \S+ ([\da-f-]{36})$/im.exec(issuer)?.[1];
+			return isRemoved(parts.primaryDatacenter, datacenterId)
 				? "its datacenter was removed from the cluster"
 				: undefined;
 		},

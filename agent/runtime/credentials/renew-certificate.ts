@@ -27,7 +27,7 @@ const checkMs = 60_000;
 const joinMs = 1_000;
 /** The delay after the first failure. It doubles each time, up to the maximum. */
 const retryDelay = { firstMs: 5_000, maxMs: 300_000 };
-/** The time that the other servers need to learn about a new CA. */
+/** The minimum delay before an early renewal, which gives the other servers time to learn about a new CA. */
 const renewalPauseMs = 1_000;
 /** The certificate is renewed once this fraction of its lifetime has passed. */
 const renewalFraction = 1 / 3;
@@ -39,12 +39,13 @@ export interface Renewal {
 	 */
 	signedBy(signerId: string, withinMs: number): void;
 	/**
-	 * Does the same if the agent's routes key is outdated, because the response to a renewal contains the current key.
+	 * Schedules a renewal at a random point within `withinMs` if the agent's routes key (with which balancers encrypt
+	 * private keys) does not have this ID. The response to a renewal contains the current key.
 	 */
 	routesKeyIs(id: string | undefined, withinMs: number): void;
 	/**
-	 * Contacts the servers in the identity file soon. This is for an agent that can no longer talk to any server, because
-	 * the cluster entered a new stage while the agent was down.
+	 * Schedules a renewal through the servers in the identity file. This is for an agent that can no longer reach any
+	 * server, for example because the cluster became stricter about encryption while the agent was down.
 	 */
 	lost(): void;
 }
@@ -77,14 +78,19 @@ export function renewCertificate(
 	if (initialIdentity === undefined) return { stop() {}, signedBy() {}, routesKeyIs() {}, lost() {} };
 
 	const { servers, join, isFounded, rejoin, onRenewed, clock, random, logger } = parts;
-	/** A server also asks itself, so that the state records the new expiry date even if there is no other server. */
+	/**
+	 * A server also sends the request to itself, so that the state records the new expiry date even if there is no other
+	 * server.
+	 */
 	const own = initialIdentity.kind === "server" ? [hostPort(advertiseAddress, ports.server)] : [];
 	/** Random jitter, so that agents that were admitted together do not renew together. */
 	const jitterMs = random.next() * dayMs;
 
 	/** The CA that must sign the certificate, or undefined if any CA will do. */
 	let signerId: string | undefined;
+	// The ID of the routes key that the agent must have, or undefined if any key will do.
 	let wantedKeyId: string | undefined;
+	// The delay that `checkSoon` has requested for the next check.
 	let earlyCheckMs: number | undefined;
 	let isLost = false;
 	let isRunning = false;
@@ -106,6 +112,7 @@ export function renewCertificate(
 		const isDue = hasOtherSigner || hasOldKey || clock.nowMs() >= renewalDueMs(identity) + jitterMs;
 
 		const addresses = [...(isCutOff ? identity.servers : reachable), ...own];
+		// Being cut off is normal during the first check, because gossip has not had time to find the servers.
 		if (isDue || (isCutOff && !isStarting)) await renew(identity, [...new Set(addresses)], isCutOff);
 		else await update(identity, reachable);
 
@@ -159,7 +166,8 @@ export function renewCertificate(
 				if (!isConnected) nextMs = isStarting ? joinMs : backoff.nextMs();
 				if (isConnected || isStarting) backoff.reset();
 				isStarting = false;
-				timer = clock.after(earlyCheckMs ?? nextMs * (0.5 + random.next()), run);
+				const delayMs = earlyCheckMs ?? nextMs * (0.5 + random.next());
+				timer = clock.after(delayMs, run);
 			});
 	}
 
@@ -194,8 +202,9 @@ export function renewCertificate(
 }
 
 /**
- * Gets a new certificate, and returns the identity fields that change with it. If no other server responds, a server
- * signs the certificate itself, because after a long power outage no server would be able to ask another.
+ * Requests a new certificate, and returns the identity fields that change with it. If no server responds, a server
+ * signs its certificate itself. This is needed after a long power outage, when all certificates have expired and the
+ * servers cannot connect to each other.
  */
 async function requestRenewal(
 	identity: Identity,
@@ -208,7 +217,8 @@ async function requestRenewal(
 	try {
 		const admission = await askToRenew(identity, servers, applicant, tokens.agent);
 
-		// The gossip key and addresses of an older incarnation would cut this agent off from its own servers.
+		// Each restore of the cluster starts a new incarnation. Reject a reply from an older one, because its gossip key
+		// and addresses would cut this agent off from the current servers.
 		if ((admission.incarnation ?? 0) < (identity.incarnation ?? 0))
 			throw new DiscoError(
 				"INCARNATION_FORMER",

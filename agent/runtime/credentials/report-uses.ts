@@ -5,20 +5,28 @@ import type { AclEndpoints } from "../../endpoints/index.ts";
 import type { UseLog } from "../../security/policy/index.ts";
 
 const intervalMs = 10_000;
-/** After this many intervals, everything is reported again, because a new leader may have been elected. */
+/**
+ * An unchanged list is sent again after this many intervals, because a new leader may have been elected, and it starts
+ * with an empty list.
+ */
 const repeatAfter = 30;
 /**
- * The shorter limit that applies while known uses keep occurring, so that the leader knows that they are still active.
+ * An unchanged list is sent again after only this many intervals if its uses keep occurring, so that the leader knows
+ * that they are still current.
  */
 const renewAfter = 6;
 
 /**
- * Reports to the leader which requests are allowed only by the default policy, so that `disco acl suggest` can suggest
- * rules for all agents in the datacenter. Returns a function that stops the reports.
+ * Periodically reports the token uses that no ACL rule covers, and that only the default policy allows, to the leader.
+ * This lets `disco acl suggest` suggest rules for all agents in the datacenter. Returns a function that stops the
+ * reports.
  */
 export function reportUses(parts: {
 	readonly uses: UseLog;
-	/** Records permissions that tokens need even though no request shows it. Called every minute. */
+	/**
+	 * Records the permissions that tokens need even without a request, such as for existing registrations. Called every
+	 * minute.
+	 */
 	readonly noteOthers: () => Promise<void>;
 	readonly acl: () => AclEndpoints | undefined;
 	readonly token: () => string;
@@ -42,15 +50,16 @@ export function reportUses(parts: {
 	async function report(): Promise<void> {
 		try {
 			if (uses.minute !== minute) {
-				({ minute } = uses);
+				minute = uses.minute;
 				await noteOthers();
 			}
 
+			// `version` increases with each new entry in the list, and `noted` with each use, even a repeated one.
 			const { version, noted } = uses;
 			if (version === 0) return;
 
-			const quietMax = noted === notedBefore ? repeatAfter : renewAfter;
-			if (version === reportedVersion && ++quietIntervals < quietMax) return;
+			const resendIntervals = noted === notedBefore ? repeatAfter : renewAfter;
+			if (version === reportedVersion && ++quietIntervals < resendIntervals) return;
 
 			await acl()?.reportUses(uses.list(), { datacenter: "", token: token() });
 			reportedVersion = version;

@@ -25,7 +25,10 @@ const newline = 0x0a;
  */
 export function serveJoin(parts: {
 	readonly enrollment: () => EnrollmentEndpoints | undefined;
-	/** Returns the key that only servers have; undefined if this server does not have it. */
+	/**
+	 * Returns the secret key that the servers share, or undefined if this server does not have it. It proves to the
+	 * leader that a server has observed the agent's address.
+	 */
 	readonly sealKey: () => string | undefined;
 	readonly clock: Clock;
 	readonly logger: Logger;
@@ -38,6 +41,7 @@ export function serveJoin(parts: {
 		const endpoints = enrollment();
 		const key = sealKey();
 		if (endpoints === undefined || key === undefined)
+			// `mayChange` tells the agent that a retry may succeed.
 			return { error: "this server does not admit new agents", mayChange: true };
 
 		const observed = { binding: Buffer.from(bindingBytes).toString("base64"), from: from.replace(/^::ffff:/i, "") };
@@ -52,7 +56,7 @@ export function serveJoin(parts: {
 		try {
 			const line = await readFirstLine(connection);
 			timer.cancel();
-			// The agent connected only to inspect the certificates.
+			// An empty request means that the agent connected only to inspect the server's certificates.
 			if (line === "") return;
 
 			if (!rates.allows(connection.remote.host, requestsPerSecondMax))

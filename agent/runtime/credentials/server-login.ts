@@ -13,8 +13,9 @@ const replicationMsMax = 10_000;
 const pollMs = 50;
 
 /**
- * Returns this server's own management token, creating it on the first call. Access to the data directory is sufficient
- * proof, because a server stores the secrets of all tokens there. Fails with `PERMISSION_DENIED`.
+ * Implements `disco login -server`: returns the secret of this server's own management token, creating the token on the
+ * first call. `proof` identifies a file that the caller has written to the data directory. That is sufficient
+ * authentication, because a server stores the secrets of all tokens there anyway. Fails with `PERMISSION_DENIED`.
  */
 export async function serverLogin(
 	proof: string,
@@ -29,8 +30,8 @@ export async function serverLogin(
 		throw errorCode(error) === "ENOENT" ? denied("the proof is not in this server's data directory") : error;
 	});
 
-	// Act with an existing token, so that the leader can check the following requests like any others, even if it runs an
-	// older release.
+	// Authorize the following requests with an existing management token. The leader can then check them like any other
+	// request, even if it runs an older release.
 	const localTokens = () => server.engine.store.acl.tokens;
 	const sponsor = await waitForToken(() => localTokens().list().value.find(isPermanentManagementToken), clock);
 	if (sponsor === undefined) throw denied("this server has no management token; see disco acl bootstrap -h");
@@ -42,9 +43,12 @@ export async function serverLogin(
 	return token.secretId;
 }
 
-/** Finds or creates the token on the leader, because this server's state is incomplete after a restart. */
-async function findOrCreateToken(acl: AclEndpoints, description: string, sponsor: string): Promise<AclToken> {
-	const options = { datacenter: "", token: sponsor };
+/**
+ * Finds or creates the login token. It searches on the leader, because this server's state may be incomplete after a
+ * restart.
+ */
+async function findOrCreateToken(acl: AclEndpoints, description: string, managementSecret: string): Promise<AclToken> {
+	const options = { datacenter: "", token: managementSecret };
 	const filter = { policy: globalManagement.id, includeGlobal: true };
 	const { value: managers } = await acl.tokens(filter, {
 		...options,
@@ -53,8 +57,9 @@ async function findOrCreateToken(acl: AclEndpoints, description: string, sponsor
 		maxWaitMs: 0,
 	});
 
-	const known = managers.find((token) => token.description === description);
-	return known ?? acl.setToken({ ...managementTokenInput, description, secretId: "" }, true, options);
+	const existing = managers.find((token) => token.description === description);
+	const isNew = true;
+	return existing ?? acl.setToken({ ...managementTokenInput, description, secretId: "" }, isNew, options);
 }
 
 function isPermanentManagementToken({ policies, local, expiresMs }: AclTokenContent): boolean {

@@ -5,8 +5,8 @@ import type { Logger } from "../../../lib/log/index.ts";
 const dayMs = 86_400_000;
 const checkMs = 3_600_000;
 /**
- * Short-lived certificates are renewed automatically, so warn only if renewal is overdue: in this last fraction of the
- * lifetime.
+ * A certificate causes a warning only in this last fraction of its lifetime. Otherwise short-lived certificates, which
+ * are renewed automatically, would always be within `warningDays` of expiring.
  */
 const lateFraction = 1 / 8;
 
@@ -61,8 +61,8 @@ export function certificateProblems(
 			const { validFrom, validTo, fingerprint256 } = certificate;
 			const endMs = Date.parse(validTo);
 			const lifeMs = endMs - Date.parse(validFrom);
-			if (endMs - nowMs > Math.min(warningDays * dayMs, lifeMs * lateFraction) || problems.has(fingerprint256))
-				continue;
+			const warningPeriodMs = Math.min(warningDays * dayMs, lifeMs * lateFraction);
+			if (endMs - nowMs > warningPeriodMs || problems.has(fingerprint256)) continue;
 
 			const hasExpired = endMs <= nowMs;
 			problems.set(fingerprint256, {
@@ -77,8 +77,8 @@ export function certificateProblems(
 }
 
 /**
- * Logs problems with the agent's certificates at startup, after each reload, and once a day. Call `recheck` after a
- * reload.
+ * Logs problems with the agent's certificates. It checks at startup and then hourly, and repeats each message once a
+ * day. Call `recheck` after a reload.
  */
 export function watchCertificates(parts: {
 	readonly certificates: () => readonly OwnCertificate[];

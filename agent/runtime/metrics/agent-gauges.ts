@@ -63,7 +63,7 @@ function observeEventLoop(metrics: Metrics<AgentMetricName>, clock: Clock): void
 	const delay = monitorEventLoopDelay({ resolution: delayResolutionMs });
 	// The histogram records the time between samples, so subtract the sampling interval.
 	const delayMs = (ns: number) => {
-		// Sampling is an idle agent's largest cost, so it does not start until the first reading.
+		// Sampling is an idle agent's largest cost, so it starts only when one of these gauges is first read.
 		delay.enable();
 		return Math.max(0, ns / 1e6 - delayResolutionMs);
 	};

@@ -11,6 +11,7 @@ export function countClientCalls<Wrapped extends Endpoints>(
 ): Wrapped {
 	const countFailure = (error: unknown) => {
 		const code = errorCode(error);
+		// A blocking query that its caller has canceled is not a failure.
 		if (code !== "WAIT_ABORTED")
 			metrics.count(code === "SERVER_OVERLOADED" ? "client.rpc.exceeded" : "client.rpc.failed");
 		throw error;

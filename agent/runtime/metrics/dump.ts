@@ -30,8 +30,9 @@ export function dumpText(
 
 	const formatLine = (kind: string, host: string, { name, labels }: Gauge | Aggregate, value: string) => {
 		if (!isShown(`${prefix}.${name}`)) return "";
-		const values = Object.values(labels).map((each) => each.replaceAll(/[\s:]/g, "_"));
-		return `[${time}][${kind}] '${[prefix, host, name, ...values].filter((each) => each !== "").join(".")}': ${value}\n`;
+		const labelValues = Object.values(labels).map((each) => each.replaceAll(/[\s:]/g, "_"));
+		const fullName = [prefix, host, name, ...labelValues].filter((each) => each !== "").join(".");
+		return `[${time}][${kind}] '${fullName}': ${value}\n`;
 	};
 
 	return [

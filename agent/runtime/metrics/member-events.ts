@@ -17,16 +17,18 @@ export function countMemberEvents(
 	const failedAtMs = new Map<string, number>();
 
 	return ({ name, status }) => {
-		// A leaving member is not counted until it has left.
-		if (status === "leaving" || (known.get(name) ?? "left") === status) return;
+		// A leaving member is not counted until it has left. Members that have left are not stored.
+		const previousStatus = known.get(name) ?? "left";
+		if (status === "leaving" || status === previousStatus) return;
 
 		if (status === "left") known.delete(name);
 		else known.set(name, status);
 		metrics.count(counters[status]);
 
 		const nowMs = clock.monotonicMs();
-		if (status === "alive" && nowMs - (failedAtMs.get(name) ?? Number.NEGATIVE_INFINITY) < flapMs)
-			metrics.count("serf.member.flap");
+		const sinceFailureMs = nowMs - (failedAtMs.get(name) ?? Number.NEGATIVE_INFINITY);
+		if (status === "alive" && sinceFailureMs < flapMs) metrics.count("serf.member.flap");
+
 		if (status === "failed") failedAtMs.set(name, nowMs);
 		else failedAtMs.delete(name);
 	};

@@ -23,10 +23,11 @@ export function watchRaft(metrics: Metrics<AgentMetricName>, sources: RaftSource
 	function poll(): void {
 		const { role, term } = sources.state();
 		const overdueMs = role === "leader" ? sources.overdueMs() : undefined;
-		timer =
-			overdueMs?.length === 0 ? clock.after(untilBeatMs(alonePollMs, clock), poll) : afterAbout(pollMs, clock, poll);
+		const isAlone = overdueMs?.length === 0;
+		timer = isAlone ? clock.after(untilBeatMs(alonePollMs, clock), poll) : afterAbout(pollMs, clock, poll);
 
-		// A follower that learns of a new term stays a follower.
+		// A leader with a new term has been elected again, which counts as a transition. A follower that learns of a new
+		// term has made no transition.
 		const isNew = role !== last.role || (role === "leader" && term !== last.term);
 		// Most elections finish between two polls, so count the candidacy that was missed.
 		if (isNew && role === "leader" && last.role !== "candidate") metrics.count("raft.state.candidate");

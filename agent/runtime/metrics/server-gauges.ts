@@ -67,8 +67,8 @@ export function watchServer(
 	let before = performance.eventLoopUtilization();
 	const sources: RaftSources = {
 		state: () => log.state(),
-		// Consul's leader contacts idle followers much more often than ours, and its alert thresholds assume that, so
-		// subtract our heartbeat interval.
+		// Consul's leader contacts idle followers much more often than ours does, and its alert thresholds assume that. So
+		// report only the time by which a follower's silence exceeds our heartbeat interval.
 		overdueMs: () =>
 			raft?.log.cluster().followers.map(({ silentMs }) => Math.max(0, silentMs - raft.heartbeatPauseMs)) ?? [],
 		busyFraction() {
@@ -83,10 +83,12 @@ export function watchServer(
 }
 
 function registerCatalogGauges(metrics: Metrics<AgentMetricName>, { engine: { store } }: ServerSources): void {
-	// Counting a large catalog takes milliseconds, so several gauges share the result.
-	let cached = { at: -1, usage: store.catalogUsage().value };
+	// Counting a large catalog takes milliseconds, so the gauges share one result until the state changes.
+	let cached = { changeCount: -1, usage: store.catalogUsage().value };
 	const usage = () => {
-		if (cached.at !== store.changes) cached = { at: store.changes, usage: store.catalogUsage().value };
+		if (cached.changeCount !== store.changes) {
+			cached = { changeCount: store.changes, usage: store.catalogUsage().value };
+		}
 		return cached.usage;
 	};
 

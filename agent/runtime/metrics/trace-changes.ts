@@ -7,7 +7,7 @@ import type { ConsumerEndpoints } from "../../endpoints/index.ts";
 import type { AgentMetricName } from "./table.ts";
 
 const intervalMs = 10_000;
-/** Tools have this long to finish their work on a change and to report it. */
+/** The time that tools get to apply a change and report it, before the change is measured. */
 const completeMs = 30_000;
 /** The maximum number of changes per interval. Any more are not measured. */
 const changesMax = 1_000;
@@ -39,6 +39,7 @@ export function traceChanges(parts: {
 
 	async function measure(): Promise<void> {
 		const untilMs = clock.nowMs() - completeMs;
+		// Continue where the last measurement ended, but skip a long backlog, such as on a new leader.
 		const sinceMs = Math.max(measuredMs, untilMs - completeMs);
 		if (untilMs <= sinceMs) return;
 		measuredMs = untilMs;
@@ -52,6 +53,7 @@ export function traceChanges(parts: {
 	function observe({ Steps, TotalMs }: Trace): void {
 		for (const { Name: step, DurationMs } of Steps)
 			metrics.sample("disco_propagation_seconds", DurationMs / 1000, { step });
+		// The total is meaningful only if the change has reached at least one watching tool.
 		if (Steps.some(({ Name }) => Name === "watch"))
 			metrics.sample("disco_propagation_seconds", TotalMs / 1000, { step: "total" });
 	}

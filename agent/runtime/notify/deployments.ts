@@ -12,11 +12,14 @@ import type { OwnDatacenter } from "../own-datacenter.ts";
 import { createOwnKeysReader, type OwnKeysReader } from "../own-keys.ts";
 import { buildChange } from "./rules.ts";
 
-/** Finds deployments that failed or were rolled back. They are events, so the status does not list them. */
+/**
+ * Finds deployments that failed or were rolled back. They are one-time events and not ongoing problems, so the
+ * cluster's status (the verdict) does not list them, and they are read from the KV store instead.
+ */
 export class FailedDeployments {
 	readonly #readKeys: OwnKeysReader;
 	readonly #startedMs: number;
-	/** The index of each key at the last read. */
+	/** The modify index of each deployment key at the last read. Undefined before the first read. */
 	#seen: ReadonlyMap<string, number> | undefined;
 
 	constructor(context: AgentContext, datacenter: OwnDatacenter) {

@@ -1,4 +1,11 @@
-/** Sends notifications to the receivers in `DISCO_NOTIFY`. This directory is loaded only if the variable is set. */
+/**
+ * Sends notifications about the cluster's problems to the receivers in `DISCO_NOTIFY`. This directory is loaded only if
+ * the variable is set.
+ *
+ * Every few seconds, the agent computes the cluster's status (the verdict). The `Tracker` decides which problems have
+ * begun or ended, and one outbox per receiver delivers those changes. Agents with the same receivers coordinate through
+ * a gossip tag, so that only one of them reports each problem.
+ */
 
 import { setMaxListeners } from "node:events";
 import type { NotifyResult } from "../../../lib/api/index.ts";
@@ -52,6 +59,7 @@ export async function startNotifying(
 		}),
 	);
 
+	// Agents with the same receivers have the same group ID.
 	const group = shortMark(
 		receivers
 			.map(({ url }) => url)
@@ -64,8 +72,8 @@ export async function startNotifying(
 	const deployments = new FailedDeployments(context, datacenter);
 	let saved = Promise.resolve();
 	/**
-	 * Until a receiver has the latest changes, the file is not updated, so that a restarted agent finds those changes
-	 * again.
+	 * Whether there are changes that no receiver has processed yet. The file is not updated until then, so that a
+	 * restarted agent finds those changes again.
 	 */
 	let hasUnsent = false;
 
@@ -75,8 +83,8 @@ export async function startNotifying(
 	}
 
 	/**
-	 * Tells the other agents which problems this agent has reported, counting only delivered messages. While all
-	 * receivers are unreachable, the others report as if this agent were gone.
+	 * Announces in the gossip tag which problems this agent has reported, counting only delivered messages. While all
+	 * receivers are unreachable, it withdraws its claims, so that the other agents report the problems instead.
 	 */
 	function announce(): void {
 		if (failures.size === receivers.length) datacenter.pool?.setTag(notifyTag, "failing");
@@ -114,20 +122,23 @@ export async function startNotifying(
 		else save();
 		await saved;
 
+		// Only the first-ranked agent reports failed deployments, but all agents read them, to know which ones are new.
 		const failed = await deployments.readNew(verdict, signal);
 		if (peers.rank === 0) for (const post of outboxes) post(failed);
 	}
 
-	async function follow(): Promise<void> {
-		for (await pause(intervalMs, clock, signal); !signal.aborted; await pause(intervalMs, clock, signal)) {
+	async function checkPeriodically(): Promise<void> {
+		await pause(intervalMs, clock, signal);
+		while (!signal.aborted) {
 			await checkForProblems().catch((error: unknown) =>
 				logger.error(`failed to check for problems: ${errorMessage(error)}`),
 			);
+			await pause(intervalMs, clock, signal);
 		}
 	}
 
 	announce();
-	void follow();
+	void checkPeriodically();
 
 	opened.push(() => {
 		stopped.abort();
@@ -142,12 +153,16 @@ export async function startNotifying(
 }
 
 /**
- * Chooses the endpoints and token for reading the status. The leader reads its own state. Other agents use the token
- * that `disco status` uses on their machine, or else the agent token.
+ * Chooses the endpoints and token for reading the status. The leader reads its own state without a token, and so does a
+ * server that has no leader. Other agents use the token that `disco status` uses on their machine (the DNS token), or
+ * else the agent token.
  */
 function chooseReader({ active, tokens }: AgentContext, { server, endpoints, permissions }: OwnDatacenter) {
-	if (server !== undefined && (server.engine.leadership?.leads() !== false || server.cluster.leaderAddress() === ""))
-		return { endpoints: server.unguarded(), token: "" };
+	if (server !== undefined) {
+		const isLeader = server.engine.leadership?.leads() !== false;
+		if (isLeader || server.cluster.leaderAddress() === "") return { endpoints: server.unguarded(), token: "" };
+	}
+
 	const token = active.current().config.identity?.tokens.dns || tokens.forAgent() || anonymousToken.secretId;
 	return { endpoints, token: permissions === undefined ? "" : token };
 }

@@ -4,11 +4,18 @@ import type { Logger } from "../../../lib/log/index.ts";
 import type { Change, Message } from "../../../lib/notify/message.ts";
 import type { SendFailure } from "../../../lib/notify/send.ts";
 
+/** The maximum number of queued changes. Additional changes are dropped, and the next message says how many. */
 const changesMax = 200;
-/** These two limits allow 226 messages a day; ntfy.sh accepts 250. */
+/**
+ * The rate limit is a token bucket: up to `burstMax` messages can be sent in a row, and one more is allowed every
+ * `refillMs`. That is at most 226 messages a day, which stays below ntfy.sh's limit of 250.
+ */
 const burstMax = 20;
 const refillMs = 420_000;
-/** ntfy sends no `Retry-After`, and allows another request after `firstMs`. Slack allows one per second. */
+/**
+ * The delay before a retry. ntfy sends no `Retry-After` header, but allows another request after 5 seconds, hence
+ * `firstMs`. Slack allows one request per second.
+ */
 const retryDelay = { firstMs: 5_000, maxMs: 300_000 };
 
 interface Dependencies {
@@ -33,7 +40,7 @@ export function createOutbox({
 	let waiting: readonly Change[] = [];
 	let leftOut = 0;
 	let isSending = false;
-	/** The time at which a full burst is allowed again. */
+	/** The time at which the token bucket will be full again. */
 	let refilledAtMs = 0;
 
 	function enqueue(older: readonly Change[], newer: readonly Change[]): void {
@@ -52,6 +59,7 @@ export function createOutbox({
 			[waiting, leftOut] = [[], 0];
 			const failure = await send(content);
 
+			// The message is finished if it was delivered or failed permanently. Only a failure with `waitMs` is retried.
 			if (failure?.waitMs === undefined) {
 				if (failure === undefined) logger.info(`sent a message to ${name} of DISCO_NOTIFY`);
 				else logger.error(`dropped a message for ${name} of DISCO_NOTIFY: ${failure.reason}`);

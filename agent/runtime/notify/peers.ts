@@ -3,21 +3,29 @@ import type { AgentMemberRecord } from "../../local/index.ts";
 
 /**
  * The gossip tag in which an agent lists the problems that it has reported, so that other agents do not repeat them.
- * Gossip is used because it needs no token, leader or disk. The value is `GROUP.OPEN.CLOSED`, followed by `+` if not
- * all open problems fit.
+ * Gossip is used because it needs no token, leader or disk.
+ *
+ * The value is `GROUP.OPEN.CLOSED`, followed by `+` if not all open problems fit. `GROUP` is a hash of the agent's
+ * receivers. `OPEN` and `CLOSED` are the lists in `Claims`: four-character hashes without separators.
  */
 export const notifyTag = "notify";
 
-/** The lists are short, because all of an agent's tags must fit into 512 bytes. */
+/**
+ * The maximum numbers of open and closed problems in the tag. They are small, because all of an agent's tags must fit
+ * into 512 bytes.
+ */
 export const listedMax = 12;
 export const closedMax = 4;
 
-/** The problems that an agent is responsible for, each identified by its mark (see `shortMark`). */
+/**
+ * The problems that an agent is responsible for. Each is identified by its mark, which is the `shortHash` of its key.
+ */
 export interface Claims {
 	/** The agent will report the end of these problems. */
 	readonly open: readonly string[];
 	/** The agent has reported the end of these problems on behalf of a failed agent. */
 	readonly closed: readonly string[];
+	/** Whether the agent has more open problems than fit into its tag. */
 	readonly hasMore: boolean;
 }
 
@@ -28,7 +36,7 @@ export interface Peers {
 	readonly rank: number;
 }
 
-/** Returns a four-character hash, which is too short to reveal a URL. */
+/** Returns a four-character hash. It is short enough for a gossip tag, and too short to reveal a receiver's URL. */
 export function shortMark(text: string): string {
 	return createHash("sha256").update(text).digest("base64url").slice(0, 4);
 }

@@ -6,6 +6,7 @@ import { writeFileAtomic } from "../../../lib/node/index.ts";
 import type { Reported } from "./rules.ts";
 
 interface ReportedFile {
+	/** The problems that were in the file at startup. */
 	readonly stored: readonly Reported[];
 	save(problems: readonly Reported[]): Promise<void>;
 }

@@ -19,7 +19,10 @@ export function subjectKey({ Subject }: Reported): string {
 	return `${Subject.Kind} ${Subject.Name}`;
 }
 
-/** The key includes the severity, so that a warning is reported again when it becomes a failure. */
+/**
+ * Returns the key that identifies a problem. It includes the severity, so that a warning is reported again when it
+ * becomes a failure.
+ */
 export function problemKey(problem: Reported): string {
 	return `${problem.Severity} ${problem.Code} ${subjectKey(problem)}`;
 }
@@ -28,13 +31,18 @@ export function isAboutNode({ Subject }: Reported, node: string): boolean {
 	return Subject.Kind === "node" && Subject.Name === node;
 }
 
-/** Returns whether this agent would report a problem if it persisted. */
+/**
+ * Returns whether this agent would report a problem if it persisted. `rank` is the agent's position in the order in
+ * which agents report; 0 is first.
+ */
 export function isWorthReporting(problem: Problem, verdict: Verdict, node: string, rank: number): boolean {
 	const { Code, IsDetail } = problem;
 	if (IsDetail || intentionalCodes.includes(Code)) return false;
-	// Without a leader, the rest of the verdict is stale, and a quorum that this agent cannot reach may be reporting it.
+	// Without a leader, the rest of the verdict is stale. This agent may also just be cut off from a working quorum,
+	// which then reports the other problems. So report only the missing leader and this node's own problems.
 	if (!hasLeader(verdict)) return Code === "no-leader" || isAboutNode(problem, node);
-	// A standby agent's token may be unable to read everything. That is harmless, so it is not reported.
+	// `unknownCodes` mean that some data could not be read. Only the first-ranked agent reports them, because it is
+	// harmless if a standby agent's token cannot read everything.
 	return rank === 0 || !unknownCodes.some((code) => code === Code);
 }
 
@@ -44,7 +52,10 @@ export function isRoutine(problem: Problem, verdict: Verdict, unixMs: number): b
 	return routes.length > 0 && routes.every((route) => isRoutineOrder(route, unixMs));
 }
 
-/** Returns how long requests had already been failing when the problem first appeared in a verdict. */
+/**
+ * Returns how long requests had already been failing when the problem first appeared in a verdict, up to `detectionMs`.
+ * That time counts toward the delay before the problem is reported.
+ */
 export function undetectedMs(problem: Problem, verdict: Verdict, unixMs: number): number {
 	if (!findFailingRoutes(problem, verdict).some(({ Cause }) => isFoundByTraffic(Cause))) return 0;
 	return Math.max(0, Math.min(unixMs - Date.parse(problem.Since), detectionMs));
@@ -55,10 +66,14 @@ function findFailingRoutes({ Code, Subject }: Problem, { Routes = [] }: Verdict)
 	return Routes.filter(({ Address, State }) => State === "down" && Address === Subject.Name);
 }
 
-/** Returns whether a problem may be missing from the verdict only because something could not be read. */
+/**
+ * Returns whether a problem may be missing from the verdict only because something could not be read or listed. If so,
+ * its absence does not mean that it has ended.
+ */
 export function mayBeHidden({ Code, Subject: { Kind, Name } }: Reported, verdict: Verdict): boolean {
 	const has = (code: ProblemCode) => verdict.Counts[code] !== undefined;
-	if (!hasLeader(verdict) || (verdict.Counts[Code] ?? 0) > problemsPerCodeMax) return true;
+	const isListTruncated = (verdict.Counts[Code] ?? 0) > problemsPerCodeMax;
+	if (!hasLeader(verdict) || isListTruncated) return true;
 	if (Code === "no-leader") return false;
 
 	if (Kind === "route") return mayHideRoutes(verdict);
@@ -95,8 +110,10 @@ export function buildChange(
 	{ Code, Severity, Subject, Since, Text, Advice }: Reported,
 ): Change {
 	const [firstLine = ""] = Advice?.split("\n", 1) ?? [];
-	// Never shorten the advice: part of a procedure is useless, and a truncated command may do harm.
-	const advice = firstLine === Advice && firstLine.length <= textLengthMax ? sanitize(firstLine) : "disco status";
+	// If the advice is too long or has several lines, refer to `disco status` instead of shortening it: part of a
+	// procedure is useless, and a truncated command may do harm.
+	const fitsInMessage = firstLine === Advice && firstLine.length <= textLengthMax;
+	const advice = fitsInMessage ? sanitize(firstLine) : "disco status";
 
 	return {
 		Event,
@@ -111,5 +128,6 @@ export function buildChange(
 
 function sanitize(text: string): string {
 	const line = oneLine(hidePasswords(text));
+	// If the cut splits a surrogate pair, remove its first half.
 	return line.length <= textLengthMax ? line : `${line.slice(0, textLengthMax).replace(/[\ud800-\udbff]$/, "")}...`;
 }

@@ -23,19 +23,19 @@ const endAfterMs = 10_000;
 /** A change waits up to this long for others that will be due soon, so that they share a message. */
 const batchWindowMs = 12_000;
 /**
- * The head start that each agent gives to the one ranked before it. It is longer than `batchWindowMs` and the interval
- * between verdicts.
+ * An agent waits this much longer for each agent that is ranked before it, so that it sees their claims before it
+ * reports a problem itself. This must be longer than `batchWindowMs` plus the interval between verdicts.
  */
 const turnMs = 25_000;
 /**
  * A problem is flapping if it is reported for the third time within this period. It then ends only after being absent
- * for `quietMs`.
+ * for `flappingEndAfterMs`.
  */
 const flapMs = 3_600_000;
 const quietMs = 1_800_000;
 /**
- * A problem that returns within this time continues where it left off. Each return adds `returnMs` to its duration, so
- * that the third occurrence is reported.
+ * If a problem disappears before it is reported and returns within this time, its earlier duration still counts. Each
+ * return also adds `recurrenceBonusMs`, so that even a brief problem is reported on its third occurrence.
  */
 const lapseMs = 60_000;
 const returnMs = 10_000;
@@ -43,21 +43,28 @@ const problemsMax = 5_000;
 
 interface Entry {
 	problem: Reported;
+	/** The short hash that identifies the problem in gossip tags. */
 	readonly mark: string;
+	/** When the problem began, in monotonic time. */
 	readonly firstMs: number;
 	absentSinceMs?: number | undefined;
 	/** The agent that will report the problem's end. Undefined until its start has been reported. */
 	owner?: string | undefined;
 	/**
-	 * `restored`: it has not appeared in a verdict since this agent started. `adopted`: its previous owner has failed.
+	 * How this agent became the owner, if not by reporting the start in this run:
+	 * - `restored`: the problem was loaded from the file, and has not appeared in a verdict since this agent started.
+	 * - `adopted`: its previous owner has failed.
 	 */
 	origin?: "restored" | "adopted" | undefined;
 	isFlapping?: boolean;
 }
 
 /**
- * Decides from a series of verdicts when this agent reports the start or end of a problem
- * (docs/operate/notifications.md).
+ * Decides from a series of verdicts (status reports) when this agent reports the start or end of a problem. See
+ * docs/operate/notifications.md.
+ *
+ * Several agents may see the same problem. The one that reports its start becomes its owner, announces that claim
+ * through gossip, and later reports its end. If the owner fails, the first-ranked agent adopts the problem.
  */
 export class Tracker {
 	readonly #node: string;
@@ -65,6 +72,7 @@ export class Tracker {
 	readonly #reportedAtMs = new BoundedMap<string, readonly number[]>({ entriesMax: problemsMax });
 	/** The problems that disappeared before they were reported. */
 	readonly #lapsed = new BoundedMap<string, { lastedMs: number; atMs: number }>({ entriesMax: problemsMax });
+	/** The marks of adopted problems whose end this agent has reported, so that the previous owner does not repeat it. */
 	#closed: readonly string[] = [];
 
 	/** `reported` is the result of `reported()` from before a restart. */
@@ -101,6 +109,7 @@ export class Tracker {
 		return [...this.#entries.values()].filter((entry) => entry.owner === owner);
 	}
 
+	/** Adds the verdict's new problems, and records since when the known ones have been absent. */
 	#observe(verdict: Verdict, rank: number, nowMs: number, unixMs: number): void {
 		const present = new Set<string>();
 		for (const problem of verdict.Problems) {
@@ -109,8 +118,8 @@ export class Tracker {
 
 			if (known?.owner === undefined && !isWorthReporting(problem, verdict, this.#node, rank)) continue;
 			if (known?.owner === undefined && isRoutine(problem, verdict, unixMs)) {
-				// The problem may have been seen while its balancer was starting. That time must not count towards a later
-				// problem.
+				// The route is only waiting for its first certificate. It may already have been listed as down while its
+				// balancer was starting, so discard that time, which must not count toward a later problem.
 				this.#entries.delete(key);
 				this.#lapsed.delete(key);
 				continue;
@@ -118,7 +127,8 @@ export class Tracker {
 
 			present.add(key);
 			if (known === undefined) {
-				const firstMs = nowMs - Math.max(this.#takeLastedMs(key, nowMs), undetectedMs(problem, verdict, unixMs));
+				const alreadyLastedMs = Math.max(this.#takeLastedMs(key, nowMs), undetectedMs(problem, verdict, unixMs));
+				const firstMs = nowMs - alreadyLastedMs;
 				if (this.#entries.size < problemsMax) this.#entries.set(key, { problem, mark: shortMark(key), firstMs });
 			} else if (known.owner === undefined) known.problem = problem;
 			else if (known.origin === "restored" && hasLeader(verdict)) known.origin = undefined;
@@ -146,8 +156,8 @@ export class Tracker {
 		const owners = new Map([...claims].flatMap(([name, { open }]) => open.map((mark) => [mark, name] as const)));
 		const closed = new Set([...claims.values()].flatMap((each) => each.closed));
 
-		// An agent that cannot list all its problems reports on behalf of all agents. If there are two, the name decides,
-		// so that they do not rely on each other.
+		// An agent whose problems do not all fit into its tag is assumed to report all unclaimed problems. If this agent
+		// has overflowed too, it defers only to a peer with a lower name, so that they do not rely on each other.
 		const hasOverflowed = this.claims().hasMore;
 		const [overflowedPeer] =
 			[...claims].find(([name, { hasMore }]) => hasMore && (!hasOverflowed || name < node)) ?? [];
@@ -157,17 +167,28 @@ export class Tracker {
 			const claimant = owners.get(mark);
 
 			if (owner === node) {
+				// While this agent was down, a peer may have adopted the problem and reported its end.
 				if (origin === "restored" && closed.has(mark)) this.#entries.delete(key);
+				// If two agents claim the same problem, the one with the lower name keeps it.
 				else if (claimant !== undefined && claimant < node) entry.owner = claimant;
-			} else if (claimant !== undefined) entry.owner = claimant;
-			else if (owner === undefined) {
-				if (nowMs - firstMs >= reportAfterMs + rank * turnMs && !isAboutNode(entry.problem, node))
-					entry.owner = overflowedPeer;
+			} else if (claimant !== undefined) {
+				entry.owner = claimant;
+			} else if (owner === undefined) {
+				// No agent claims the problem. Once it is due, leave it to the overflowed peer, if there is one.
+				const isDue = nowMs - firstMs >= reportAfterMs + rank * turnMs;
+				if (isDue && !isAboutNode(entry.problem, node)) entry.owner = overflowedPeer;
 			} else if (claims.has(owner) || closed.has(mark)) {
-				// The owner has reported the end.
+				// The owner is alive but no longer claims the problem, or a peer has closed it, so its end has been reported.
+				// An overflowed owner may just have no room for it, so in that case wait until the problem is gone.
 				if (owner !== overflowedPeer || nowMs - absentSinceMs > reportAfterMs) this.#entries.delete(key);
-			} else if (overflowedPeer !== undefined) entry.owner = overflowedPeer;
-			else if (rank === 0 && mayAdopt) [entry.owner, entry.origin] = [node, "adopted"];
+			} else if (overflowedPeer !== undefined) {
+				// The owner has failed, and the overflowed peer takes over.
+				entry.owner = overflowedPeer;
+			} else if (rank === 0 && mayAdopt) {
+				// The owner has failed, and this agent is next in line.
+				entry.owner = node;
+				entry.origin = "adopted";
+			}
 		}
 	}
 
@@ -188,7 +209,7 @@ export class Tracker {
 			entry.owner = this.#node;
 			entry.isFlapping = recent.length >= 2;
 
-			// A warning that became a failure has not ended.
+			// If the problem was a warning before, forget that warning, so that it is not reported as having ended.
 			const warningKey = problemKey({ ...entry.problem, Severity: "warning" });
 			if (this.#entries.get(warningKey)?.absentSinceMs !== undefined) this.#entries.delete(warningKey);
 
@@ -199,15 +220,17 @@ export class Tracker {
 	}
 
 	#reportEnds(verdict: Verdict, hasMessage: boolean, nowMs: number, unixMs: number): readonly Change[] {
-		// If a problem turns into another one, as when a failed server is removed, reporting only its end would look like
-		// good news.
+		// Hold back the end of a problem while another problem with the same subject is waiting to be reported. One problem
+		// may have turned into the other, as when a failed server is removed, and the end alone would look like good news.
 		const unsettled = new Set(this.#ownedBy(undefined).map(({ problem }) => subjectKey(problem)));
 		const own = this.#ownedBy(this.#node).filter(({ problem }) => !unsettled.has(subjectKey(problem)));
 
 		const dueMs = ({ absentSinceMs = Number.POSITIVE_INFINITY, isFlapping }: Entry) =>
 			absentSinceMs + (isFlapping ? quietMs : endAfterMs);
 
-		return findDueBatch(own, dueMs, nowMs, hasMessage ? 0 : batchWindowMs).map((entry) => {
+		// If a message is being sent anyway, add the ends that are due without waiting for more.
+		const waitMs = hasMessage ? 0 : batchWindowMs;
+		return findDueBatch(own, dueMs, nowMs, waitMs).map((entry) => {
 			const { problem, mark, origin, absentSinceMs = nowMs } = entry;
 			this.#entries.delete(problemKey(problem));
 			if (origin === "adopted") this.#closed = [...this.#closed, mark].slice(-closedMax);
@@ -230,5 +253,6 @@ function findDueBatch(
 ): readonly Entry[] {
 	const times = entries.map(dueMs);
 	const untilMs = Math.min(...times) + waitMs;
-	return times.some((atMs) => atMs > nowMs && atMs <= untilMs) ? [] : entries.filter((entry) => dueMs(entry) <= nowMs);
+	const isAnotherDueSoon = times.some((atMs) => atMs > nowMs && atMs <= untilMs);
+	return isAnotherDueSoon ? [] : entries.filter((entry) => dueMs(entry) <= nowMs);
 }

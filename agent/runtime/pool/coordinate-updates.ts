@@ -3,8 +3,8 @@ import type { Endpoints } from "../../endpoints/index.ts";
 import type { Coordinate } from "../../gossip/index.ts";
 
 /**
- * The shortest interval between two updates. Agents in large pools send less often, so that the whole pool sends about
- * 64 per second.
+ * The shortest interval between two updates. Agents in large pools send less often, so that the whole pool sends no
+ * more than `updatesPerSecond`.
  */
 const intervalMsMin = 15_000;
 const updatesPerSecond = 64;

@@ -45,18 +45,22 @@ export interface PoolDependencies {
 	readonly onKey?: (key: string) => Promise<void>;
 }
 
+/** The settings in which the LAN pool and the WAN pool differ. */
 export interface PoolKind {
 	/** This agent as a member of the pool. */
 	readonly self: AgentMemberRecord;
 	readonly bindHost: string;
-	/** Prefix of the pool's files in `DATA_DIR/serf`. */
+	/**
+	 * Prefix of the pool's files in `DATA_DIR/serf`: `local` for the LAN pool and `remote` for the WAN pool, as in
+	 * Consul.
+	 */
 	readonly fileName: "local" | "remote";
 	readonly settings: SwimSettings;
 	/** Failed members are removed from the pool after this time. */
 	readonly reconnectTimeoutMs: number;
 	/**
-	 * Whether to resolve a name conflict by asking the other members which agent they know. This agent stops if they know
-	 * the other one.
+	 * Whether to resolve a name conflict by a vote among the other members. This agent stops if most of them associate
+	 * the name with the other agent.
 	 */
 	readonly resolvesNameConflicts: boolean;
 	/**
@@ -93,7 +97,8 @@ export interface GossipPool extends Pick<MemberPool, "keyring" | "reachability" 
 	 */
 	encrypt(config: GossipConfig): Promise<void>;
 	/**
-	 * Adds a new key to this agent's keyring, and returns its reference. Other members can only get it with `fetchKey`.
+	 * Adds a new key to this agent's keyring, and returns its reference, which identifies the key without revealing it.
+	 * Other members can get the key itself only with `fetchKey`.
 	 */
 	createKey(): Promise<Uint8Array>;
 	/** Returns the key in this agent's keyring that the reference stands for. */
@@ -114,9 +119,12 @@ export async function openGossipPool(deps: PoolDependencies, kind: PoolKind): Pr
 	const { config, dataDir, clock, random, network, disk, logger } = deps;
 	const { self, fileName: name } = kind;
 
-	const loadKeyring = (gossip: GossipConfig, isUserKey: boolean) =>
+	const loadKeyring = (gossip: GossipConfig, { isUserKey }: { readonly isUserKey: boolean }) =>
 		openKeyring(gossip, { dataDir, name, isUserKey }, disk, logger);
-	let { keyring, save } = await loadKeyring(config.gossip, config.gossip.key !== config.identity?.gossipKey);
+	// The key comes from the user's configuration unless it was taken from the identity file.
+	const isKeyFromIdentity = config.gossip.key === config.identity?.gossipKey;
+	let { keyring, save } = await loadKeyring(config.gossip, { isUserKey: !isKeyFromIdentity });
+
 	const persistKeys = async () => {
 		await save();
 		if (keyring !== undefined && name === "local") await deps.onKey?.(Buffer.from(keyring.primary).toString("base64"));
@@ -217,7 +225,9 @@ export async function openGossipPool(deps: PoolDependencies, kind: PoolKind): Pr
 			await persistKeys();
 		},
 		encrypt: async (gossip) => {
-			if (keyring === undefined && gossip.key !== "") ({ keyring, save } = await loadKeyring(gossip, false));
+			if (keyring === undefined && gossip.key !== "") {
+				({ keyring, save } = await loadKeyring(gossip, { isUserKey: false }));
+			}
 			({ verifyIncoming, verifyOutgoing } = gossip);
 		},
 		createKey: async () => {
@@ -273,8 +283,8 @@ function withPortAdvice(error: unknown, pool: PoolKind["fileName"]): unknown {
 const deadNodeReclaimMs = 30_000;
 
 /**
- * Returns the failure detection settings. Dev mode uses the same short intervals as Consul's, because all agents are
- * close to each other.
+ * Returns the failure detection settings. Like Consul's, dev mode uses very short intervals, because it assumes that
+ * all agents are on the same machine or network.
  */
 export function swimSettings(pool: "lan" | "wan", { dev, gossip }: RuntimeConfig): SwimSettings {
 	const devSettings = { probeIntervalMs: 100, probeTimeoutMs: 100, gossipIntervalMs: 100, suspicionMult: 3 };
@@ -294,18 +304,20 @@ const memberEventNames = { join: "Join", leave: "Leave", failed: "Failed", updat
  * if no other address fails.
  */
 async function joinAny(serf: Serf, addresses: readonly string[], defaultPort: number): Promise<void> {
-	const own = serf.swim.address;
+	const ownAddress = serf.swim.address;
 	const outcomes = await Promise.allSettled(
 		addresses.map(async (text) => {
 			const resolved = await resolveJoinAddress(text, defaultPort);
 			await serf.join(resolved, { ignoreOld: true });
-			return resolved.every(({ host, port }) => host === own.host && port === own.port);
+			return resolved.every(({ host, port }) => host === ownAddress.host && port === ownAddress.port);
 		}),
 	);
 
 	const joined = outcomes.filter((outcome) => outcome.status === "fulfilled");
 	const failed = outcomes.filter((outcome) => outcome.status === "rejected");
-	if (joined.some(({ value: isOwn }) => !isOwn) || (joined.length > 0 && failed.length === 0)) return;
+	const hasJoinedAnother = joined.some(({ value: isSelf }) => !isSelf);
+	const hasJoinedAll = joined.length > 0 && failed.length === 0;
+	if (hasJoinedAnother || hasJoinedAll) return;
 
 	const count = `${failed.length} error${failed.length === 1 ? "" : "s"} occurred:`;
 	const texts = failed.map(({ reason }) => errorMessage(reason));
@@ -352,13 +364,16 @@ function matchesRe2(expression: string, text: string): boolean {
 }
 
 /**
- * Returns a function that rejects members outside the allowed networks. `key` is the name of the setting, for the error
- * message. If the list is empty, all members are accepted.
+ * Returns a function that rejects members outside the allowed networks. `settingName` appears in the error message. If
+ * the list is empty, all members are accepted.
  */
-export function createNetworkCheck(networks: readonly string[], key: string): (node: RemoteNode) => string | undefined {
+export function createNetworkCheck(
+	networks: readonly string[],
+	settingName: string,
+): (node: RemoteNode) => string | undefined {
 	const allowed = ipNetworks(networks);
 	return ({ name, address }) =>
 		allowed.isEmpty || allowed.has(address.host)
 			? undefined
-			: `Member '${name}' has address ${address.host}, which is not allowed by ${key}`;
+			: `Member '${name}' has address ${address.host}, which is not allowed by ${settingName}`;
 }

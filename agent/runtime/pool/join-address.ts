@@ -15,14 +15,17 @@ export async function resolveJoinAddress(text: string, defaultPort: number): Pro
 		const found = await lookup(host, { all: true });
 		return found.map(({ address }) => ({ host: address, port }));
 	} catch (error) {
-		throw new DiscoError("JOIN_ADDRESS_UNKNOWN", `${host} has no address: ${errorMessage(error)}`, { retryable: true });
+		throw new DiscoError("JOIN_ADDRESS_UNKNOWN", `failed to resolve ${host}: ${errorMessage(error)}`, {
+			retryable: true,
+		});
 	}
 }
 
 export function splitAddress(text: string, defaultPort: number): Address {
 	const bracketed = /^\[([0-9a-fA-F:.]+)\](?::(\d{1,5}))?$/.exec(text);
 	const plain = /^([^:\s[\]]+)(?::(\d{1,5}))?$/.exec(text);
-	const [, host = "", port = String(defaultPort)] = bracketed ?? plain ?? (isIP(text) === 6 ? ["", text] : []);
+	const bareIpv6 = isIP(text) === 6 ? [text, text] : undefined;
+	const [, host = "", port = String(defaultPort)] = bracketed ?? plain ?? bareIpv6 ?? [];
 
 	const portNumber = Number(port);
 	if (host === "" || portNumber < 1 || portNumber > 65_535)

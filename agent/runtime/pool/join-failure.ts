@@ -8,6 +8,7 @@ export interface JoinFailure {
 	readonly advice: string;
 }
 
+/** The known causes. Each has a pattern for the error message, a code, and a function that formats the advice. */
 const causes: readonly (readonly [RegExp, string, (match: RegExpExecArray) => string])[] = [
 	[
 		/^failed to discover agents/,

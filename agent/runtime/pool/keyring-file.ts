@@ -27,7 +27,10 @@ export async function openKeyring(
 	}: {
 		readonly dataDir: string;
 		readonly name: string;
-		/** False if the key comes from the identity file, where it may be older than the pool's keys. */
+		/**
+		 * Whether the user configured the key. If so, a warning is logged when the file's keys override it. False if the
+		 * key comes from the identity file, where it may simply be older than the pool's keys.
+		 */
 		readonly isUserKey?: boolean;
 	},
 	disk: Disk,
@@ -46,7 +49,8 @@ export async function openKeyring(
 		await disk.writeAtomic(file, new TextEncoder().encode(JSON.stringify(keys)), 0o600);
 	};
 
-	if (isUserKey && stored !== undefined && configured !== undefined && !stored.has(configured))
+	const isConfiguredKeyIgnored = stored !== undefined && configured !== undefined && !stored.has(configured);
+	if (isUserKey && isConfiguredKeyIgnored)
 		logger.warn(
 			"the configured gossip key is ignored, because the data directory has other keys; change keys with `disco keyring`",
 			{ file },
@@ -65,6 +69,7 @@ async function readKeyring(
 	const content = await disk.read(file);
 	if (content === undefined) return undefined;
 
+	// A power cut can leave an empty file, or one full of zero bytes.
 	if (content.every((byte) => byte === 0)) {
 		if (isKeyGiven) {
 			logger.error(
@@ -75,12 +80,13 @@ async function readKeyring(
 		}
 		throw new DiscoError(
 			"KEYRING_FILE_INVALID",
-			`${file} is empty, and the gossip keys are lost; start once with -encrypt=KEY, the key that the other agents use`,
+			`${file} is empty, and the gossip keys are lost; start once with -encrypt=KEY, using the key that the other agents use`,
 		);
 	}
 
 	const fail = (what: string) =>
 		new DiscoError("KEYRING_FILE_INVALID", `${file} ${what}; it must be a JSON array of base64 keys, primary first`);
+
 	let keys: unknown;
 	try {
 		keys = JSON.parse(new TextDecoder().decode(content));

@@ -19,7 +19,10 @@ import { createOwnTags } from "./own-tags.ts";
 import { decodeUserEvent, encodeUserEvent, userEventPrefix } from "./user-event.ts";
 import { openWanPool, type RunningWanPool } from "./wan-pool.ts";
 
-/** The name of the query that tells an agent that a server has actions for it. */
+/**
+ * The name of the Serf query that notifies an agent that the leader has actions (commands from operators) waiting for
+ * it.
+ */
 const actionsQuery = "disco:actions";
 /** No member replies to this query, so its timeout is short. */
 const actionsQueryMs = 500;
@@ -40,13 +43,13 @@ export interface LanPoolDependencies extends PoolDependencies {
 	/** Called for each user event from another member. */
 	readonly onUserEvent: (event: UserEvent) => void;
 	/**
-	 * Called when the leader has actions for this agent. Any member can send this, so the agent must ask a server for
-	 * them.
+	 * Called when the leader has actions for this agent. The notification does not contain them, because any member could
+	 * forge it, so the agent must fetch them from a server.
 	 */
 	readonly onActions: () => void;
 	/**
-	 * Called when a member has joined, changed, failed or left. A member that is removed after a failure is reported as
-	 * left.
+	 * Called when a member has joined, changed, failed or left. When gossip finally drops a member that failed long ago,
+	 * it is reported as having left, with `hasExpired`.
 	 */
 	readonly onMember: (member: AgentMemberRecord, hasExpired?: boolean) => void;
 	/**
@@ -76,8 +79,12 @@ export interface LanPool extends MemberPool {
 	onServers(listener: () => void): void;
 	/** Applies the encryption settings of a new configuration in both pools (see `GossipPool.encrypt`). */
 	encrypt(config: GossipConfig): Promise<void>;
-	/** See `GossipPool`. */
+	/**
+	 * Adds a new gossip key to this agent's keyring, and returns a reference that identifies the key without revealing
+	 * it.
+	 */
 	createKey(): Promise<Uint8Array>;
+	/** Returns the key in this agent's keyring that the reference stands for. */
 	keyWithReference(reference: Uint8Array): Uint8Array | undefined;
 	/** Sends a user event that was created here to the other members. */
 	send(event: UserEvent): void;
@@ -86,7 +93,7 @@ export interface LanPool extends MemberPool {
 	 * agent also receives it.
 	 */
 	spread(name: string, payload: Uint8Array): void;
-	/** Tells an agent, which may be this one, that the leader has actions for it. The message may get lost. */
+	/** Notifies an agent, which may be this one, that the leader has actions for it. The message may get lost. */
 	notifyOfActions(name: string): void;
 	readonly coordinate: Coordinate;
 	figures(): GossipFigures;
@@ -138,7 +145,7 @@ export async function openLanPool(deps: LanPoolDependencies): Promise<LanPool> {
 		const wanDeps = { ...deps, onWanChange, logger: deps.wanLogger, lanMembers: () => pool.members() };
 		if (deps.joinsWan) wan = await openWanPool(wanDeps);
 	} catch (error) {
-		// With `-dev`, a port that is in use is not an error, because users try out several agents on one address.
+		// With `-dev`, a port that is in use is not an error, because users run several dev agents on the same machine.
 		if (!config.dev || errorCode(error) !== "ADDRESS_IN_USE") {
 			await pool.close();
 			throw error;
@@ -238,7 +245,10 @@ export async function openLanPool(deps: LanPoolDependencies): Promise<LanPool> {
 	};
 }
 
-/** Returns why a node may not join, in Consul's words. Members that are neither servers nor clients are accepted. */
+/**
+ * Returns why a node may not join, using Consul's messages, or undefined if it may. Members that are neither servers
+ * nor clients are accepted.
+ */
 function findRefusalReason(node: RemoteNode, config: RuntimeConfig, self: AgentMemberRecord): string | undefined {
 	const tags = decodeTags(node.meta);
 	const role = tags.get("role");
@@ -249,7 +259,8 @@ function findRefusalReason(node: RemoteNode, config: RuntimeConfig, self: AgentM
 
 	const id = tags.get("id");
 	const isGone = node.status === "left" || node.status === "dead";
-	if (id !== undefined && id === self.tags["id"] && node.name !== self.name && !isGone)
+	const hasSameId = id !== undefined && id === self.tags["id"];
+	if (hasSameId && node.name !== self.name && !isGone)
 		return `Member '${node.name}' has conflicting node ID '${id}' with this agent's ID`;
 	return undefined;
 }

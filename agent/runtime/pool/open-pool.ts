@@ -5,9 +5,9 @@ import { type LanPool, type LanPoolDependencies, openLanPool } from "./lan-pool.
 import { type RetryJoin, retryJoin } from "./retry-join.ts";
 
 /**
- * Opens the gossip pool. Returns undefined if its port is disabled, or with `-dev` if the port is in use, because users
- * try out several agents on one address. If join addresses are configured, these cases fail instead, with `JOIN_FAILED`
- * and `ADDRESS_IN_USE` respectively. Other failures are those of `openLanPool`.
+ * Opens the gossip pool. Returns undefined if its port is disabled. With `-dev`, it also returns undefined if the port
+ * is in use, because users run several dev agents on the same machine. If join addresses are configured, these two
+ * cases fail instead, with `JOIN_FAILED` and `ADDRESS_IN_USE` respectively. Other failures are those of `openLanPool`.
  */
 export async function openPool(deps: LanPoolDependencies): Promise<LanPool | undefined> {
 	const { config, logger } = deps;
@@ -38,10 +38,9 @@ function hasJoinAddresses({ start, retry }: JoinConfig): boolean {
  * first attempt for `-join`, so that an agent that can join has done so by the time it reports that it is ready. The
  * returned function stops the attempts.
  *
- * With `-compat`, `-join` and `-join-wan` are tried only once, as in Consul before 1.15.
- *
- * Fails with `JOIN_FAILED` if that attempt fails, or if a server that is not in the WAN pool is configured to join
- * other datacenters.
+ * With `-compat`, `-join` and `-join-wan` are tried only once, as in Consul before 1.15, and a failure is thrown as
+ * `JOIN_FAILED`. The same error is thrown if a server that is not in the WAN pool is configured to join other
+ * datacenters.
  */
 export async function startJoining(
 	pool: LanPool | undefined,
@@ -63,8 +62,8 @@ export async function startJoining(
 	if (!config.server && hasJoinAddresses(config.joinWan))
 		logger.warn("retry_join_wan and start_join_wan have no effect here, because only servers join other datacenters");
 
-	// Discover addresses here and not in the WAN pool itself: the API also joins that pool, and its callers must not be
-	// able to make this agent query a cloud provider.
+	// Expand cloud auto-join addresses (`provider=...`) here and not in the WAN pool itself. The HTTP API also joins that
+	// pool, and its callers must not be able to make this agent query a cloud provider.
 	const configuredWan = wan && {
 		joinAny: async (texts: readonly string[]) =>
 			wan.joinAny(await discoverAddresses(texts, { variables: process.env, logger })),
@@ -83,22 +82,22 @@ export async function startJoining(
 		const addresses = config.compat ? retry : [...new Set([...start, ...retry])];
 		if (targetPool === undefined || addresses.length === 0) continue;
 
-		const each = retryJoin({
+		const joining = retryJoin({
 			addresses,
 			intervalMs: retryIntervalMs,
 			beginsSoon: !config.compat,
 			attemptsMax: retryMax,
-			join: (wanted) => targetPool.joinAny(wanted),
+			join: (texts) => targetPool.joinAny(texts),
 			clock,
 			logger,
 		});
-		each.done.catch((error: unknown) => {
+		joining.done.catch((error: unknown) => {
 			logger.error(`max join retry exhausted, exiting${label}: ${errorMessage(error)}`);
 			onGiveUp();
 		});
 
-		retrying.push(each);
-		if (start.length > 0) firstAttempts.push(each.tried);
+		retrying.push(joining);
+		if (start.length > 0) firstAttempts.push(joining.tried);
 	}
 
 	void Promise.all(retrying.map(({ tried }) => tried)).then(deps.onTried);

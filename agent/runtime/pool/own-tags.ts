@@ -10,7 +10,7 @@ export interface OwnTags {
 	set(name: string, value: string | undefined): void;
 }
 
-/** `announce` is called with all tags after each change. */
+/** Creates the tag set. `announce` is called with all tags after each change. */
 export function createOwnTags(initial: Tags, announce: (tags: Tags) => void): OwnTags {
 	let configured = initial;
 	const additional = new Map<string, string>();

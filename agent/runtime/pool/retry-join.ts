@@ -5,8 +5,8 @@ import type { Logger } from "../../../lib/log/index.ts";
 import { joinFailure } from "./join-failure.ts";
 
 /**
- * The delay after the first attempt. It doubles each time, up to the interval, so that agents that start together find
- * each other quickly.
+ * With `usesBackoff`, the delay after the first attempt. It doubles each time, up to `intervalMs`, so that agents that
+ * start together find each other quickly.
  */
 const firstPauseMs = 1_000;
 
@@ -16,7 +16,7 @@ const firstPauseMs = 1_000;
  */
 export interface RetryJoin {
 	/**
-	 * Resolves once an address has been joined. Fails with the last error after `attemptsMax` failed retries. Stays
+	 * Resolves once an address has been joined. Fails with the last error after `retriesMax` failed retries. Stays
 	 * pending after `close`.
 	 */
 	readonly done: Promise<void>;
@@ -29,7 +29,10 @@ export function retryJoin(parts: {
 	readonly addresses: readonly string[];
 	/** The delay between attempts. */
 	readonly intervalMs: number;
-	/** Whether the first delays are shorter. This applies only if the number of attempts is unlimited. */
+	/**
+	 * Whether to start with short delays that grow to `intervalMs`. This applies only if the number of retries is
+	 * unlimited.
+	 */
 	readonly beginsSoon: boolean;
 	/** The number of retries after the first attempt, or 0 for no limit. */
 	readonly attemptsMax: number;
@@ -69,7 +72,8 @@ export function retryJoin(parts: {
 					const pauseMs = isShort ? backoffMs({ firstMs: firstPauseMs, maxMs: intervalMs }, attempts) : intervalMs;
 
 					const { code, advice } = joinFailure(error);
-					// Log the error every time, as Consul does, but the advice only once.
+					// Log the error every time, as Consul does, but the advice only when the cause changes. Unreachable agents
+					// get no advice, because they are often just not running yet.
 					const isNew = code !== lastCode && code !== "JOIN_UNREACHABLE";
 					lastCode = code;
 					logger.warn(`join failed, will retry: ${errorMessage(error)}`, { "retry-ms": pauseMs });

@@ -4,6 +4,10 @@ import type { UserEvent } from "../../endpoints/index.ts";
 /** Prefix for the names of user events. Events without it are internal to Consul. */
 export const userEventPrefix = "consul:event:";
 
+/**
+ * The fields of Consul's event: ID, name (`n`), payload (`p`), node, service and tag filters (`nf`, `sf`, `tf`), and
+ * version (`v`).
+ */
 const payloadFields = struct({
 	ID: string,
 	n: string,
@@ -14,7 +18,10 @@ const payloadFields = struct({
 	v: u64,
 });
 
-/** Encodes a user event for gossip. This is the only place where Consul uses the newer msgpack formats. */
+/**
+ * Encodes a user event for gossip. It is written by hand, because this is the only message for which Consul uses the
+ * newer msgpack formats (`bin` and `str 8`). Empty fields are omitted.
+ */
 export function encodeUserEvent(event: UserEvent): { readonly name: string; readonly payload: Uint8Array } {
 	const writer = new Writer();
 	const texts = [
@@ -27,6 +34,7 @@ export function encodeUserEvent(event: UserEvent): { readonly name: string; read
 	const present = texts.filter(([, text]) => text !== "");
 	const hasPayload = event.payload.length > 0;
 
+	// The map has the non-empty texts, the version, and possibly the payload. Its keys are written in sorted order.
 	writer.map(present.length + (hasPayload ? 2 : 1));
 	for (const key of ["ID", "n", "nf", "p", "sf", "tf", "v"] as const) {
 		if (key === "v") {

@@ -7,7 +7,10 @@ import { withoutOtherIncarnations } from "../../security/identity/index.ts";
 import { serverMember } from "../cluster/index.ts";
 import { createNetworkCheck, openGossipPool, type PoolDependencies, swimSettings } from "./gossip-pool.ts";
 
-/** How often to look for servers of this datacenter that are missing from the WAN pool, and add them. */
+/**
+ * How often to check for servers of this datacenter that are missing from the WAN pool, and add them. Consul calls this
+ * flooding.
+ */
 const floodMs = 60_000;
 
 export interface RunningWanPool extends WanPool {
@@ -30,8 +33,8 @@ export interface RunningWanPool extends WanPool {
 }
 
 /**
- * Opens the WAN pool, which contains the servers of all datacenters. Member names in it end with the datacenter. All
- * servers in the LAN pool are added to it. Fails like `openGossipPool`.
+ * Opens the WAN pool, which contains the servers of all datacenters. Its members are named `NODE.DATACENTER`. All
+ * servers in the LAN pool are added to it automatically. Fails like `openGossipPool`.
  */
 export async function openWanPool(
 	deps: PoolDependencies & {
@@ -70,6 +73,7 @@ export async function openWanPool(
 	let flooding = false;
 	let closed = false;
 
+	/** Joins each live server of the LAN pool that is not yet alive in the WAN pool. */
 	async function flood(): Promise<void> {
 		if (flooding || closed) return;
 		flooding = true;
@@ -123,9 +127,9 @@ export async function openWanPool(
 	};
 }
 
-/** Returns why a node may not join, in Consul's words, or undefined if it may: only servers may join. */
+/** Returns why a node may not join, using Consul's message, or undefined if it may. Only servers may join. */
 function findRefusalReason({ name, meta, address, status }: RemoteNode): string | undefined {
-	// Accept members that are gone, even if they would be rejected now.
+	// Accept members that have left or failed without checking them, so that an old record cannot make a join fail.
 	if (status === "left" || status === "dead") return undefined;
 	const tags = Object.fromEntries(decodeTags(meta));
 	const isServer = serverMember({ name, address: address.host, status: "alive", tags }) !== undefined;

@@ -7,8 +7,8 @@ import type { AgentMetricName } from "../metrics/index.ts";
 
 const intervalMs = 5_000;
 /**
- * The delay between verdicts is this many times as long as the last one took, which bounds their cost in a large
- * datacenter.
+ * The pause after computing a verdict is this many times as long as the computation took, which limits the CPU time
+ * spent on it in a large datacenter.
  */
 const pauseFactor = 20;
 const intervalMsMax = 30_000;
@@ -24,12 +24,16 @@ interface Dependencies {
 	readonly logger: Logger;
 }
 
-/** Keeps the verdict's metrics up to date. Returns a function that stops the updates. */
+/**
+ * Periodically computes the verdict (the cluster's status), and exports its problem counts as metrics. Returns a
+ * function that stops the updates.
+ */
 export function countProblems({ verdict, metrics, clock, logger }: Dependencies): () => void {
 	let latest: Verdict | undefined;
 	let isStopped = false;
 
-	// Omit codes that have no problems, because they would add a hundred series to each scrape.
+	// A gauge that returns NaN is omitted. Omit the codes that have no problems, because they would add a hundred series
+	// to each scrape.
 	for (const code of problemCodes) metrics.gauge("problems", () => latest?.Counts[code] ?? Number.NaN, { code });
 	metrics.gauge("verdict.ok", () => (latest === undefined ? Number.NaN : Number(latest.Status === "ok")));
 
@@ -42,7 +46,8 @@ export function countProblems({ verdict, metrics, clock, logger }: Dependencies)
 			logger.error("failed to compute the status, so its metrics are missing", { error: errorMessage(error) });
 		}
 
-		const pauseMs = Math.min(Math.max(intervalMs, pauseFactor * (clock.monotonicMs() - startMs)), intervalMsMax);
+		const elapsedMs = clock.monotonicMs() - startMs;
+		const pauseMs = Math.min(Math.max(intervalMs, pauseFactor * elapsedMs), intervalMsMax);
 		if (!isStopped) timer = afterAbout(pauseMs, clock, () => void refresh());
 	}
 

@@ -3,15 +3,17 @@ import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 
 /**
- * A problem that has not appeared in a verdict for this long may have ended in the meantime. This is longer than the
- * polling interval of a hidden web UI tab.
+ * A problem's start time is forgotten if the problem has not appeared in a verdict for this long, because it may have
+ * ended in the meantime. This is longer than the polling interval of a hidden web UI tab, so that such a tab keeps the
+ * start times.
  */
 const keptMs = 150_000;
 const problemsMax = 20_000;
 
 /**
- * Returns a function that dates each problem to when it first appeared in a verdict, unless its own time is earlier.
- * `isComplete` means that the list contains all current problems, so any others have ended.
+ * Returns a function that sets each problem's `Since` to the earliest value that it has had in consecutive verdicts.
+ * Without this, a problem whose start time is unknown would always appear to be new. `isComplete` means that the list
+ * contains all current problems, so any others have ended and are forgotten.
  */
 export function trackFirstSeen(
 	clock: Clock,
@@ -21,12 +23,13 @@ export function trackFirstSeen(
 	let seen = create();
 
 	return (problems, isComplete) => {
-		const [before, atMs] = [seen, clock.monotonicMs()];
+		const previous = seen;
+		const atMs = clock.monotonicMs();
 		if (isComplete) seen = create();
 
 		return problems.map((problem) => {
 			const key = `${problem.Code} ${problem.Subject.Kind} ${problem.Subject.Name}`;
-			const known = before.peek(key);
+			const known = previous.peek(key);
 			const isEarlier = known !== undefined && atMs - known.atMs < keptMs && known.since < problem.Since;
 			const since = isEarlier ? known.since : problem.Since;
 

@@ -10,7 +10,10 @@ import type { OwnKeysReader } from "../own-keys.ts";
 import { IncidentLog, type IncidentWrite } from "./incident-log.ts";
 import { findRecovered } from "./incident-probes.ts";
 
-/** With a full disk or quota, every round fails, so the failure is logged only this often. */
+/**
+ * A failure to record incidents is logged at most this often, because every attempt fails while the disk or the quota
+ * is full.
+ */
 const warningPauseMs = 300_000;
 
 interface Dependencies {
@@ -30,7 +33,10 @@ export function parseIncidents(records: readonly KvRecord[]): ReadonlyMap<string
 	return incidents;
 }
 
-/** Returns a function that records the incidents of each verdict. Only the leader calls it. */
+/**
+ * Returns a function that stores each verdict's route incidents (outages and degradations) in the KV store, so that
+ * they survive restarts of balancers and servers. Only the leader calls it.
+ */
 export function createIncidentRecorder({
 	readKeys,
 	endpoints,
@@ -39,7 +45,8 @@ export function createIncidentRecorder({
 }: Dependencies): (verdict: Verdict) => Promise<void> {
 	const log = new IncidentLog();
 	const { signal } = new AbortController();
-	let [isBusy, warnedMs] = [false, -Infinity];
+	let isBusy = false;
+	let warnedMs = -Infinity;
 
 	function write({ key, incident, note }: IncidentWrite): Promise<boolean> {
 		const { kv } = endpoints();

@@ -16,20 +16,28 @@ import {
 import { hasGotCertificate, isIncident } from "./open-incidents.ts";
 
 /**
- * A cause other than failed requests must last this long to become an incident. A restart or the default hold is
- * shorter.
+ * A problem that was not detected from failed requests must last this long to become an incident. This is longer than a
+ * normal restart, and than a route's default hold time, so neither causes an incident.
  */
 const durationMsMin = 30_000;
-/** An incident ends once it has been absent for this long. The time doubles each time the incident returns. */
+/**
+ * An incident is closed once its problem has been absent for this long. The time doubles each time the same route's
+ * incident is closed.
+ */
 const endLimits = { firstMs: 10_000, maxMs: 1_800_000 };
-/** The delay between two writes for an open incident. It doubles with each write. */
+/** The minimum delay between two updates of an open incident. It doubles with each update. */
 const updateLimits = { firstMs: 5_000, maxMs: 1_800_000 };
-/** A route is treated as new after this long without a write. */
+/** Both delays are reset after this long without a write for the route. */
 const memoryMs = 3_600_000;
-/** An outage that returns within this time keeps its start. An ejected instance may take longer to relapse. */
+/**
+ * An incident that recurs within this time keeps its original start time. The time is longer for `degraded`, because an
+ * ejected instance may take longer to fail again.
+ */
 const relapseMs = { down: 60_000, degraded: 300_000 };
 
+/** The maximum number of writes per verdict. */
 const writesMax = 50;
+/** The maximum number of ejected instances, and of balancers, that an incident lists. */
 const namesMax = 10;
 const textLengthMax = 1_000;
 
@@ -38,27 +46,39 @@ export interface IncidentWrite {
 	readonly key: string;
 	/** Undefined deletes the key. */
 	readonly incident: Incident | undefined;
-	/** Empty if the change does not need to be shown to users. */
+	/** The text for the key's history. Empty if the change does not need to be shown to users. */
 	readonly note: string;
 }
 
 interface RouteHistory {
 	/**
-	 * When the verdicts first differed from the record, by showing an unrecorded incident or by lacking a recorded one.
+	 * Since when the verdicts have disagreed with the stored record: they show an incident that is not stored yet, or no
+	 * longer show one that is.
 	 */
 	differsSinceMs?: number | undefined;
+	/** The time of the last write. */
 	writtenMs: number;
+	/** How often the route's incidents were updated, and how often they were closed. These counts lengthen the delays. */
 	updates: number;
 	ends: number;
+	/** The incident that was closed last, and when it ended. */
 	ended?: { readonly incident: Incident; readonly atMs: number };
 }
 
-/** Decides from a series of verdicts when route incidents begin, change and end. */
+/**
+ * Decides from a series of verdicts (status reports) when route incidents begin, change and end. Each open incident is
+ * stored in one key. An incident ends in two steps: first it gets an `EndedAt` time, and if the problem does not return
+ * soon, it is closed by deleting its key.
+ */
 export class IncidentLog {
 	readonly #histories = new BoundedMap<string, RouteHistory>({ entriesMax: 4 * incidentsMax });
+	/** The histories that the previous call to `update` examined. */
 	#pending: readonly RouteHistory[] = [];
 
-	/** Returns the writes that are due. A write that fails is returned again, because `recorded` has not changed. */
+	/**
+	 * Returns the writes that are due, given the incidents that are currently stored (`recorded`). A write that fails is
+	 * returned again by the next call, because `recorded` has not changed.
+	 */
 	update(verdict: Verdict, recorded: ReadonlyMap<string, Incident>, nowMs: number): readonly IncidentWrite[] {
 		const current = currentIncidents(verdict, recorded, nowMs);
 		const writes: IncidentWrite[] = [];
@@ -66,8 +86,10 @@ export class IncidentLog {
 
 		for (const key of new Set([...recorded.keys(), ...current.keys()])) {
 			const history = this.#loadHistory(key, nowMs);
-			const [before, route] = [recorded.get(key), current.get(key)];
+			const before = recorded.get(key);
+			const route = current.get(key);
 
+			// A stored incident is also over if the route now has a milder or different problem. That becomes a new incident.
 			const isOver =
 				before !== undefined && (route === undefined || isMilder(route, before) || hasGotCertificate(route, before));
 			const differs = before === undefined || (isOver && !mayHideRoutes(verdict));
@@ -91,6 +113,7 @@ export class IncidentLog {
 			writes.push({ key, ...write });
 		}
 
+		// A problem that disappeared before it was recorded starts from zero if it returns.
 		for (const history of this.#pending) if (!seen.has(history)) history.differsSinceMs = undefined;
 		this.#pending = [...seen];
 		return writes;
@@ -105,7 +128,10 @@ export class IncidentLog {
 
 	#loadHistory(key: string, nowMs: number): RouteHistory {
 		const history = this.#histories.get(key) ?? { writtenMs: -Infinity, updates: 0, ends: 0 };
-		if (nowMs - history.writtenMs > memoryMs) [history.updates, history.ends] = [0, 0];
+		if (nowMs - history.writtenMs > memoryMs) {
+			history.updates = 0;
+			history.ends = 0;
+		}
 		this.#histories.set(key, history);
 		return history;
 	}
@@ -113,7 +139,7 @@ export class IncidentLog {
 
 /**
  * Returns the routes that have an incident, by key. A route whose incident is not recorded yet is included only while
- * there is room.
+ * there are fewer than `incidentsMax` incidents.
  */
 function currentIncidents({ Routes = [] }: Verdict, recorded: ReadonlyMap<string, Incident>, nowMs: number) {
 	const current = new Map<string, MergedRoute>();
@@ -122,6 +148,7 @@ function currentIncidents({ Routes = [] }: Verdict, recorded: ReadonlyMap<string
 	for (const route of Routes) {
 		if (!route.IsUnconfirmed && !isIncident(route)) continue;
 		const key = incidentKey(route);
+		// Waiting for a first certificate is not an incident.
 		if (!recorded.has(key) && isRoutineOrder(route, nowMs)) continue;
 		if (!current.has(key) && (recorded.has(key) || room-- > 0)) current.set(key, route);
 	}
@@ -161,8 +188,10 @@ function buildIncident(route: MergedRoute, { Balancers = [] }: Verdict, noticedM
 	};
 }
 
+/** Returns the write that records a new incident, or undefined if its problem has not lasted long enough yet. */
 function beginIncident(found: Incident, history: RouteHistory, nowMs: number) {
-	if (!isFoundByTraffic(found.Cause) && nowMs - (history.differsSinceMs ?? nowMs) < durationMsMin) return undefined;
+	const lastedMs = nowMs - (history.differsSinceMs ?? nowMs);
+	if (!isFoundByTraffic(found.Cause) && lastedMs < durationMsMin) return undefined;
 
 	const { ended } = history;
 	const continues = ended !== undefined && isRelapse(found, ended.incident, ended.atMs);
@@ -170,6 +199,7 @@ function beginIncident(found: Incident, history: RouteHistory, nowMs: number) {
 	return { incident, note: incidentNote(incident) };
 }
 
+/** Returns whether an incident is a recurrence of one that ended shortly before. */
 function isRelapse(found: Incident, ended: Incident, endedMs: number): boolean {
 	return (
 		ended.State === found.State &&
@@ -184,6 +214,8 @@ function isRelapse(found: Incident, ended: Incident, endedMs: number): boolean {
  * because its figures may change constantly.
  */
 function reviseIncident(before: Incident, found: Incident, history: RouteHistory, nowMs: number) {
+	// The stored incident has ended, but is not closed yet. Reopen it if this is the same problem, and otherwise close it
+	// to make room for the new one.
 	if (before.EndedAt !== undefined) {
 		const endedMs = Date.parse(before.EndedAt);
 		if (!isRelapse(found, before, endedMs)) return closeIncident(before, history, "ended", endedMs);
@@ -204,7 +236,8 @@ function reviseIncident(before: Incident, found: Incident, history: RouteHistory
 }
 
 /**
- * Stores the end immediately, so that a restart cannot undo it. Users see it only after some time has passed without a
+ * Returns the next write for an incident whose problem is gone, if one is due. `EndedAt` is stored immediately, so that
+ * a restart cannot undo the end. The incident is closed, which users see, only after some time has passed without a
  * relapse.
  */
 function endIncident(incident: Incident, history: RouteHistory, exists: () => boolean, nowMs: number) {
@@ -218,6 +251,10 @@ function endIncident(incident: Incident, history: RouteHistory, exists: () => bo
 	return closeIncident(incident, history, exists() ? "ended" : "removed", atMs);
 }
 
+/**
+ * Returns the write that deletes an incident's key. `ended` means that the route has recovered, and `removed` that it
+ * no longer exists.
+ */
 function closeIncident(incident: Incident, history: RouteHistory, Kind: "ended" | "removed", atMs: number) {
 	history.ends++;
 	history.ended = { incident, atMs };

@@ -9,12 +9,15 @@ import {
 import { groupBy } from "../../../lib/collections/group-by.ts";
 import { failedProbesText, incidentKey } from "../../../lib/routes/incidents.ts";
 
-/** A balancer probes once for each token, and the token changes this often. */
+/**
+ * How often the routes are probed. Each request carries a probe ID that changes this often, and a balancer probes only
+ * once for each ID.
+ */
 const roundMs = 30_000;
 
 /**
- * Asks the balancers to probe routes whose failure is unconfirmed, because the balancer that found it has restarted or
- * stopped reporting. Returns the keys of the incidents whose instances all work.
+ * Has the balancers probe the routes whose failure is unconfirmed, which means that the balancer that detected it has
+ * since restarted or stopped reporting. Returns the keys of the incidents whose instances all pass the probe.
  */
 export async function findRecovered(
 	{ Routes = [] }: Verdict,
@@ -24,7 +27,7 @@ export async function findRecovered(
 	const unconfirmed = Routes.filter((route) => route.IsUnconfirmed && wasShownByProbes(route));
 	if (unconfirmed.length === 0) return [];
 
-	// If there are more routes than fit in one request, they take turns.
+	// If there are more routes than fit in one request, each round probes the next batch.
 	const round = Math.floor(nowMs / roundMs);
 	const first = trafficSubjectsMax * (round % Math.ceil(unconfirmed.length / trafficSubjectsMax));
 	const batch = unconfirmed.slice(first, first + trafficSubjectsMax);
@@ -43,11 +46,15 @@ export async function findRecovered(
 function wasShownByProbes({ Cause, Problems: [text = ""] }: MergedRoute): boolean {
 	if (Cause !== "ejected") return Cause === "probes-failing";
 
+	// The text explains each ejection after the words "ejected: it ". All of them must be due to failed probes.
 	const [, ...evidence] = text.split("ejected: it ");
 	return evidence.length > 0 && evidence.every((each) => each.startsWith(failedProbesText));
 }
 
-/** Each instance is probed only by the balancers that reach it directly. */
+/**
+ * Returns whether every instance that is in use or ejected was probed, and passed all its probes. Each instance is
+ * probed only by the balancers that reach it directly, so the reports of all balancers are combined.
+ */
 function allInstancesWork(details: readonly RouteTrafficDetail[]): boolean {
 	const used = details.flatMap(({ Instances = [] }) => Instances).filter((each) => each.InRotation || each.Ejected);
 	const instances = [...groupBy(used, ({ Node, ID }) => `${Node} ${ID}`).values()];

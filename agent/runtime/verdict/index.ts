@@ -1,4 +1,7 @@
-/** Gathers the facts for the verdict (lib/api/verdict), for both its endpoint and its metrics. */
+/**
+ * Gathers the facts for the verdict, which is the cluster's status with its list of problems (see lib/api/verdict).
+ * Both the status endpoint and the metrics use it.
+ */
 export { countProblems } from "./count-problems.ts";
 export { createIncidentRecorder } from "./incident-keys.ts";
 export { createJudge } from "./judge.ts";

@@ -36,7 +36,10 @@ interface JudgeDependencies {
 	readonly clock: Clock;
 }
 
-/** The balancers report to a new agent or leader within this time. */
+/**
+ * The balancers report to a new agent or leader within this time. Until then, a missing balancer is not assumed to be
+ * gone.
+ */
 const reportMsMax = 30_000;
 
 /**
@@ -56,8 +59,8 @@ const hiddenAgent = {
 };
 
 /**
- * Returns a function that gathers the facts that this agent knows and a token may see, and computes the verdict from
- * them.
+ * Returns a function that computes the verdict: the cluster's status with its list of problems. It uses only the facts
+ * that this agent knows and that the caller's token may see.
  */
 export function createJudge(deps: JudgeDependencies): ComputeVerdict {
 	const { config, local, consumers, clock } = deps;
@@ -66,7 +69,8 @@ export function createJudge(deps: JudgeDependencies): ComputeVerdict {
 	const withFirstSeen = trackFirstSeen(clock);
 
 	let startedMs = clock.monotonicMs();
-	// A new leader does not know about any tools until the agents have reported again.
+	// A new leader does not know about any tools until the agents have reported again, so treat an election like a
+	// restart.
 	deps.leadership?.observe((leads) => {
 		if (leads) startedMs = clock.monotonicMs();
 	});
@@ -81,16 +85,16 @@ export function createJudge(deps: JudgeDependencies): ComputeVerdict {
 	}
 
 	async function readAgent(members: readonly MemberFact[]) {
-		const own = selfFacts(deps.self());
-		const dir = own.dataDir;
-		const [disk, running, certificates] = await Promise.all([
+		const facts = selfFacts(deps.self());
+		const dir = facts.dataDir;
+		const [disk, processFacts, certificates] = await Promise.all([
 			dir === "" ? undefined : inspectDisk(dir),
 			dir === "" ? undefined : inspectProcess(dir),
 			readCertificates(members),
 		]);
 
-		const machineAddresses = [own.advertiseAddress, ...(running === undefined ? [] : ownAddresses())];
-		return { ...own, ...certificates, machineAddresses, disk, process: running };
+		const machineAddresses = [facts.advertiseAddress, ...(processFacts === undefined ? [] : ownAddresses())];
+		return { ...facts, ...certificates, machineAddresses, disk, process: processFacts };
 	}
 
 	return async ({
@@ -131,7 +135,8 @@ export function createJudge(deps: JudgeDependencies): ComputeVerdict {
 			}),
 		]);
 
-		// The agent knows about its own tools immediately, even without a leader.
+		// Use this agent's own list of its tools instead of the leader's, because it is current and available even without
+		// a leader.
 		const own = isAgentShown ? (consumers?.tools() ?? []) : [];
 		const visibleTools = own.map((tool) =>
 			withReadableRoutes(tool, (resource, name) => mayRead(permissions, resource, name)),
@@ -145,6 +150,8 @@ export function createJudge(deps: JudgeDependencies): ComputeVerdict {
 
 		const startedAgoMs =
 			isRemote || consumers === undefined ? Number.POSITIVE_INFINITY : clock.monotonicMs() - startedMs;
+		// A node's balancer may only be missing temporarily: it has not reported yet, its agent has failed, or it has gone
+		// silent.
 		const isMissed = (name: string) =>
 			startedAgoMs < reportMsMax ||
 			pool.some(({ Name, Status }) => Name === name && Status === memberStatusNumbers.failed) ||

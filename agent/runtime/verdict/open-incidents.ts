@@ -6,16 +6,18 @@ import { compareRoutes } from "../../../lib/routes/index.ts";
 /** A restarted balancer gets this long to rediscover a failure before successful requests can end the incident. */
 const rediscoveryMs = 30_000;
 
+/** The current state of the balancers that report on routes. */
 export interface Reporting {
 	readonly balancers: readonly Pick<Tool, "Node" | "StartedAt" | "Ready">[];
-	/** Returns whether a node without a balancer is expected to have one again. */
+	/** Returns whether a node that currently has no balancer is expected to have one again. */
 	readonly isMissed: (node: string) => boolean;
 	readonly nowMs: number;
 }
 
 /**
- * Applies the recorded incidents to the routes. A problem takes the start time of its incident. A problem that is
- * absent only because the balancers that reported it have restarted or stopped reporting is kept.
+ * Amends the routes that the balancers report with the stored incidents, which survive restarts of the balancers. A
+ * reported problem gets the start time of its incident. A problem that is no longer reported only because its balancers
+ * have restarted or gone silent is added back, marked as unconfirmed.
  */
 export function withIncidents(
 	routes: readonly MergedRoute[],
@@ -38,8 +40,9 @@ function withIncident(route: MergedRoute, incident: Incident, reporting: Reporti
 	if (isReported) {
 		if (hasGotCertificate(route, incident)) return route;
 
-		const isEarlier = route.State === incident.State && !(route.Since !== undefined && route.Since < incident.Since);
-		return isEarlier ? { ...route, Since: incident.Since } : route;
+		const beganBeforeIncident = route.Since !== undefined && route.Since < incident.Since;
+		const usesIncidentStart = route.State === incident.State && !beganBeforeIncident;
+		return usesIncidentStart ? { ...route, Since: incident.Since } : route;
 	}
 
 	const unconfirmed = isIncident(route) ? undefined : explainUnconfirmed(route, incident, reporting);
@@ -55,7 +58,7 @@ function withIncident(route: MergedRoute, incident: Incident, reporting: Reporti
 	};
 }
 
-/** Returns whether the incident was about a certificate, and the route now has another problem. */
+/** Returns whether the incident was about a missing certificate, and the route no longer has that problem. */
 export function hasGotCertificate(route: MergedRoute, incident: Incident): boolean {
 	return incident.Cause === "certificate" && route.Cause !== "certificate";
 }
@@ -70,25 +73,32 @@ export function isIncident({ State, Cause, Balancers, Instances }: MergedRoute):
 	);
 }
 
-/** Returns why an incident may still be ongoing although no balancer reports it, or undefined if it has ended. */
+/**
+ * Returns why an incident may still be ongoing although no balancer reports it, or undefined if it has ended. In the
+ * result, `mayBeDown` means that visitors may still be affected.
+ */
 function explainUnconfirmed(route: MergedRoute, incident: Incident, { balancers, isMissed, nowMs }: Reporting) {
 	const { Reporters, Cause, Since } = incident;
 	const nodes = Reporters.map(({ Node }) => Node);
 	const successors = balancers.filter(({ Node, Ready }) => Ready && nodes.includes(Node));
 	const reporterName = `the balancer on ${nodes.join(", ")}`;
 
-	// A balancer process that has seen the problem stops reporting it only after a success.
+	// If the same balancer process that reported the problem is still running, the problem is over, because a balancer
+	// stops reporting one only after a success.
 	const isWithdrawn = successors.some(({ Node, StartedAt }) =>
 		Reporters.some((reporter) => reporter.Node === Node && reporter.StartedAt === StartedAt),
 	);
 	if (isWithdrawn || nodes.length === 0) return undefined;
 
+	// No balancer is ready on the nodes that reported the problem.
 	if (successors.length === 0) {
 		const isAwaited = nodes.some((node) => isMissed(node) || balancers.some(({ Node }) => Node === node));
 		const mayBeDown = isFoundByTraffic(Cause) && !hasRecovered(route, incident, Date.parse(Since));
 		return isAwaited || mayBeDown ? { text: `${reporterName} has stopped reporting since then`, mayBeDown } : undefined;
 	}
 
+	// The balancer has restarted. It detects most causes again by itself, but those that show only in requests need
+	// traffic.
 	if (!isFoundByTraffic(Cause)) return undefined;
 	const restartMs = Math.max(...successors.map(({ StartedAt }) => Date.parse(StartedAt)));
 	if (nowMs - restartMs >= rediscoveryMs && hasRecovered(route, incident, restartMs)) return undefined;
@@ -98,16 +108,21 @@ function explainUnconfirmed(route: MergedRoute, incident: Incident, { balancers,
 	};
 }
 
-/** Returns whether visitors have been served since `afterMs`, including by the ejected instances that still exist. */
+/**
+ * Returns whether the route works again. If instances were ejected, all of them that still exist must mostly succeed.
+ * Otherwise a visitor must have been served since `afterMs`.
+ */
 function hasRecovered({ ServedAt, Traffic, Instances }: MergedRoute, { Ejected }: Incident, afterMs: number): boolean {
 	const suspects = Instances.filter((instance) => Ejected.includes(shortInstanceName(instance)));
 	if (Ejected.length > 0) return suspects.every((instance) => mostlySucceeds(instance.Traffic));
 
-	// Balancers up to 0.5.0 report only counts.
 	if (ServedAt !== undefined) return Date.parse(ServedAt) > afterMs;
+
+	// Balancers up to 0.5.0 do not report `ServedAt`, so decide from their request counts.
 	return mostlySucceeds({ ...Traffic, Requests: Traffic.Requests - (Traffic.ClientErrors ?? 0) });
 }
 
+/** Returns whether more than half of the completed requests succeeded. */
 function mostlySucceeds({ Requests, Errors, Open = 0 }: RouteTraffic): boolean {
 	return Requests - Open > 2 * Errors;
 }

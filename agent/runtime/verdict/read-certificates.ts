@@ -10,8 +10,12 @@ import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
 
-/** How long another server's certificate is cached. The shorter time applies if it may be about to be replaced. */
+/** How long another server's certificate is cached if it is not about to expire. */
 const validCacheMs = 5 * 60_000;
+/**
+ * How long a failed read, or a certificate that is about to expire, is cached. This is short so that a fix shows
+ * quickly.
+ */
 const shortCacheMs = 3_000;
 const serversMax = 64;
 
@@ -37,7 +41,8 @@ export function createCertificateReader({ node, isServer, own, clock }: Dependen
 		if (known !== undefined && clock.monotonicMs() < known.untilMs) return known.found;
 
 		const found = readServedCertificate(host, port, { source, isServerPort: true }).then((certificate) => {
-			if ((certificate?.notAfterMs ?? 0) - clock.nowMs() > certificateLeftMsMin) entry.untilMs += validCacheMs;
+			const remainingMs = (certificate?.notAfterMs ?? 0) - clock.nowMs();
+			if (remainingMs > certificateLeftMsMin) entry.untilMs += validCacheMs;
 			return certificate;
 		});
 
@@ -64,13 +69,14 @@ export function createCertificateReader({ node, isServer, own, clock }: Dependen
 				}),
 		);
 
-		const certificates = [
-			...(https === undefined ? [] : [parseCertificateFact(`the HTTPS certificate of ${node}`, https)]),
-			...serverCertificates.flat(),
-			...(rpc === undefined || isServer
+		const httpsCertificates =
+			https === undefined ? [] : [parseCertificateFact(`the HTTPS certificate of ${node}`, https)];
+		// A server's own RPC certificate is already among `serverCertificates`.
+		const clientCertificates =
+			rpc === undefined || isServer
 				? []
-				: [parseCertificateFact(`the certificate that ${node} presents to servers`, rpc)]),
-		];
-		return { certificates, unchecked };
+				: [parseCertificateFact(`the certificate that ${node} presents to servers`, rpc)];
+
+		return { certificates: [...httpsCertificates, ...serverCertificates.flat(), ...clientCertificates], unchecked };
 	};
 }

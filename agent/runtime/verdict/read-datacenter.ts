@@ -18,8 +18,9 @@ import { memberStatusNumbers } from "../../http/index.ts";
 import type { CheckRecord, KvRecord } from "../../state/index.ts";
 import { parseIncidents } from "./incident-keys.ts";
 
-/** Timeouts for the request for the leader's address, and for each request after it. */
+/** The timeout for requesting the leader's address. */
 const leaderMsMax = 2_000;
+/** The timeout for each of the other requests. */
 const responseMsMax = 5_000;
 
 interface ReadDatacenterOptions {
@@ -38,8 +39,8 @@ interface ReadDatacenterOptions {
 }
 
 /**
- * Queries the servers for the facts about a datacenter. A failed request is recorded as a fact too. Throws only if the
- * datacenter is a remote one and does not respond.
+ * Queries the servers for the facts from which a datacenter's status is computed. A failed request is recorded as a
+ * fact too (`unanswered`). Throws only if the datacenter is a remote one and does not respond.
  */
 export async function readDatacenter(request: ReadDatacenterOptions) {
 	const { endpoints, token, datacenter, clock } = request;
@@ -63,7 +64,9 @@ export async function readDatacenter(request: ReadDatacenterOptions) {
 	const read = <Value>(response: Promise<Value> | undefined) =>
 		response === undefined ? noLeader : settleWithin(response, responseMsMax, clock);
 
-	// If a client agent cannot reach any server, skip these requests, because each of them would wait for one.
+	// These are the options for requests that any server can handle, and for those that need the leader. Each is
+	// undefined if no such server is available. The request is then skipped instead of waiting for one, and its result is
+	// `noLeader`.
 	const anyServer = leaderResult instanceof Error ? undefined : options;
 	const leaderOnly = leader === "" ? undefined : options;
 	const [configuration, autopilot, summaries, critical, warning, tools, deployKeys, incidentKeys] = await Promise.all([
@@ -92,7 +95,8 @@ export async function readDatacenter(request: ReadDatacenterOptions) {
 	const isUnsupported = errorCode(tools) === "CONSUMERS_UNKNOWN";
 	const announced = isUnsupported ? undefined : recordFailure(tools, "routes-unknown", "the tools and their routes");
 
-	// A client agent's token may lack permission to read the incidents. The leader keeps them open regardless.
+	// A client agent's token may lack permission to read the incidents. That is not reported as a failure, because the
+	// leader maintains them regardless.
 	const isDenied = ["PERMISSION_DENIED", "ACL_NOT_FOUND"].some((code) => code === errorCode(incidentKeys));
 	const hasBalancer = announced?.value.some(({ Routes }) => Routes !== undefined) === true;
 	const needsIncidents = hasBalancer && !isDenied && request.readIncidents !== undefined;
@@ -129,7 +133,8 @@ export async function readDatacenter(request: ReadDatacenterOptions) {
 		summaries: services?.value,
 		unhealthy: await inSlices(firstChecks([failing?.value ?? [], warned?.value ?? []]), clock),
 		tools: announced?.value ?? [],
-		// Most tokens that can read the status cannot read keys, and that must not turn the status into "unknown".
+		// Ignore an error here: most tokens that can read the status cannot read keys, and that must not turn the status
+		// into "unknown".
 		deployments: idleDeployments(deployKeys instanceof Error ? [] : deployKeys.value),
 		incidents: parseIncidents(incidents === undefined || incidents instanceof Error ? [] : incidents.value),
 		knowsAllTools: announced !== undefined && announced.filteredByAcls !== true,
@@ -185,16 +190,17 @@ function toLostServerFacts({ lostServers = [] }: AutopilotHealth): Facts["lostSe
 }
 
 /**
- * Returns the first few checks of each kind, so that many checks of one kind cannot crowd out the others. The service
- * summaries still count all checks.
+ * Returns at most `problemsPerCodeMax` checks of each kind from each list, so that many checks of one kind cannot crowd
+ * out the others. The service summaries still count all checks.
  */
 function* firstChecks(lists: readonly (readonly CheckRecord[])[]): Steps<readonly CheckFact[]> {
 	const facts: CheckFact[] = [];
 	for (const checks of lists) {
 		const counts = { agent: 0, maintenance: 0, node: 0, service: 0 };
 		yield* forEachInSteps(checks, ({ node, checkId, name, status, notes, output, serviceId, serviceName }) => {
-			const owner = serviceId === "" ? "node" : "service";
-			const kind = checkId === "serfHealth" ? "agent" : isMaintenanceCheck(checkId) ? "maintenance" : owner;
+			let kind: keyof typeof counts = serviceId === "" ? "node" : "service";
+			if (checkId === "serfHealth") kind = "agent";
+			else if (isMaintenanceCheck(checkId)) kind = "maintenance";
 			if (++counts[kind] > problemsPerCodeMax) return;
 
 			facts.push({

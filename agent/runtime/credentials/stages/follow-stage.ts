@@ -4,7 +4,7 @@ import type { FollowReport } from "../../../endpoints/index.ts";
 import { changeIdentity, type Identity } from "../../../security/identity/index.ts";
 import type { RpcTls } from "../../rpc-tls.ts";
 
-/** Moves an agent through the stages of securing a previously open cluster. */
+/** Moves an agent through the stages in which a cluster without TLS and ACLs is secured (see `ClusterStage`). */
 export interface StageFollower {
 	/** Returns what the agent reports to the leader. */
 	report(): Pick<FollowReport, "stage" | "plainPeers">;
@@ -31,7 +31,8 @@ export function followStage(
 	return {
 		report: () => ({
 			...(current === undefined ? {} : { stage: current }),
-			// The next stage rejects these agents, so the leader must know about them.
+			// In the stage `used`, agents send with TLS but still accept plain connections. The next stage rejects those, so
+			// the leader must know which agents still make them.
 			...(kind === "server" && current === "used" ? { plainPeers: connections.plainPeers() } : {}),
 		}),
 		async enter(stage) {

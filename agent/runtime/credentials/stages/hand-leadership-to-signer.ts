@@ -7,13 +7,14 @@ import type { StateStore } from "../../../state/index.ts";
 const retryMs = 5_000;
 
 /**
- * Transfers leadership to a server that has the CA key if this server is the leader and does not have it, because such
- * a leader cannot admit other agents. This happens only in the first stage of securing a previously open cluster.
- * Returns a function that stops the checks.
+ * Transfers leadership to a server that has the CA key whenever this server becomes the leader without having it,
+ * because such a leader cannot admit other agents. This happens only in the first stage of securing an existing
+ * cluster, before all servers have received the key. Returns a function that stops the checks.
  */
 export function handLeadershipToSigner(parts: {
 	readonly store: StateStore;
 	readonly leadership: Leadership;
+	/** Returns whether this server has the CA key. */
 	readonly hasKey: () => boolean;
 	/** Returns whether the server with this node ID is in the pool. */
 	readonly isAlive: (nodeId: string) => boolean;

@@ -7,8 +7,8 @@ import { joinCluster } from "./join-cluster.ts";
 import { secureCluster } from "./secure-cluster.ts";
 
 /**
- * Returns the actions that secure a previously open cluster, join it, or log in to it. They handle one request at a
- * time.
+ * Returns the handlers for securing an existing cluster that has no TLS or ACLs, for joining it during that process,
+ * and for logging in. They handle one request at a time.
  */
 export function clusterActions(context: AgentContext, { server, endpoints, pool }: OwnDatacenter): ClusterActions {
 	const requests = new InOrder();

@@ -14,8 +14,9 @@ import type { LanPool } from "../../pool/index.ts";
 const readOptions = { datacenter: "", token: "" };
 
 /**
- * Gives this agent an identity in its own cluster while that cluster is being secured. The agent starts using the
- * identity immediately. Fails with `JOIN_TOKEN_INVALID`, `JOIN_FAILED` or `JOIN_REFUSED`.
+ * Gives a running agent its certificate and tokens (its identity) while the cluster that it belongs to is being
+ * secured. The agent starts using the identity immediately. Fails with `JOIN_TOKEN_INVALID`, `JOIN_FAILED` or
+ * `JOIN_REFUSED`.
  */
 export async function joinCluster(
 	encodedToken: string,
@@ -37,15 +38,15 @@ export async function joinCluster(
 		throw refused(`it is a ${kind}; create a token for it with disco cluster token create ${kind}`);
 
 	// The token must belong to this cluster; otherwise the agent would trust foreign servers.
-	const known = await enrollment?.stage(readOptions);
-	if (known?.authorityIds.includes(Buffer.from(token.authorityHash).toString("hex")) !== true)
-		throw refused("the token is for a different cluster");
+	const stageReport = await enrollment?.stage(readOptions);
+	const tokenCaId = Buffer.from(token.authorityHash).toString("hex");
+	if (stageReport?.authorityIds.includes(tokenCaId) !== true) throw refused("the token is for a different cluster");
 
-	// A server that was killed while creating a CA has an identity from that CA, although the cluster may since have
-	// created a different one.
-	const listed = known.agents.find((each) => each.node === node);
-	const isAdmitted = listed === undefined || listed.lacks === "" || listed.isMoving;
-	if (config.identity !== undefined && isAdmitted) throw refused("it has already joined");
+	// An agent that has an identity may join again only if the leader lists it as stuck. This happens to a server that
+	// was killed while creating a CA: its identity is from that CA, but the cluster may since have created another one.
+	const listed = stageReport.agents.find((each) => each.node === node);
+	const isStuck = listed !== undefined && listed.lacks !== "" && !listed.isMoving;
+	if (config.identity !== undefined && !isStuck) throw refused("it has already joined");
 
 	const agent = await loadOrCreateNewAgent(dataDir, nodeId);
 	const identity = joinedIdentity(node, agent, await askToJoin(token, { node, ...agent }));
@@ -53,6 +54,7 @@ export async function joinCluster(
 	await forgetNewAgent(dataDir);
 
 	await active.reload();
+	// The previous identity had a different gossip key.
 	if (config.identity !== undefined) await pool?.rejoin(identity.gossipKey, identity.join);
 }
 

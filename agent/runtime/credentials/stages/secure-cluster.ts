@@ -12,18 +12,20 @@ import {
 import type { ActiveConfig } from "../../active-config.ts";
 import type { RunningServer } from "../../server.ts";
 
+/** The longest time to wait until the CA has been written to the state. */
 const foundedMsMax = 30_000;
 const pollMs = 50;
 
 export interface SecureRequest {
 	/** The secret of the cluster's first management token. */
 	readonly managementToken: string;
+	/** An existing CA to use. If undefined, a new CA is created. */
 	readonly authority: GivenCa | undefined;
 }
 
 /**
- * Starts securing an open cluster: creates its CA, keys and first tokens, without yet enforcing anything on the agents.
- * Fails with `SECURE_REFUSED`, `SERVERS_OUTDATED`, `AUTHORITY_INVALID` or `CLUSTER_INCOMPLETE`.
+ * Starts securing a cluster that has no CA yet: creates its CA, keys and first tokens, without yet enforcing anything
+ * on the agents. Fails with `SECURE_REFUSED`, `SERVERS_OUTDATED`, `AUTHORITY_INVALID` or `CLUSTER_INCOMPLETE`.
  */
 export async function secureCluster(
 	{ managementToken, authority }: SecureRequest,
@@ -44,17 +46,17 @@ export async function secureCluster(
 
 	const { store, leadership } = server.engine;
 	if (store.enrollment.get().value !== undefined)
-		throw refused("the cluster already has a CA; disco cluster secure -next begins the next stage");
+		throw refused("the cluster already has a CA; run disco cluster secure -next to begin the next stage");
 	if (!leadership.leads()) throw refused(`this server is not the leader; run the command on ${describeLeader(server)}`);
 	requireDataFormat(server.cluster.serverPool, 4, "a cluster that becomes secure");
 
 	const others = server.datacenters.names().filter((name) => name !== datacenter);
 	if (others.length > 0)
-		throw refused(`it is connected to other datacenters (${others.join(", ")}), which is not supported`);
+		throw refused(`the cluster is connected to other datacenters (${others.join(", ")}), which is not supported`);
 
 	const usesTls = tls.internalRpc.certFile !== "" || tls.internalRpc.caFile !== "" || tls.internalRpc.caFolder !== "";
 	if (usesTls && authority === undefined)
-		throw refused("its agents use TLS; keep their CA with -ca-file and -ca-key-file");
+		throw refused("the cluster's agents already use TLS; specify their CA with -ca-file and -ca-key-file");
 
 	// If an earlier call was interrupted, the identity already exists, and the agent resumes on its own.
 	if (config.identity === undefined) {
@@ -78,6 +80,7 @@ export async function secureCluster(
 		await active.reload();
 	}
 
+	// Reloading with the new identity makes the server write the CA to the state in the background.
 	const deadlineMs = clock.monotonicMs() + foundedMsMax;
 	while (store.enrollment.get().value === undefined) {
 		if (clock.monotonicMs() > deadlineMs)

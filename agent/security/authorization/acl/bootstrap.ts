@@ -33,20 +33,21 @@ export function bootstrapEndpoint(family: AclFamily): Pick<AclEndpoints, "bootst
 	const { settings, tables, change, clock, random, logger } = family;
 
 	/**
-	 * Returns the index of the last bootstrap, or 0 if there has been none. Fails unless an operator has allowed another
-	 * bootstrap by writing that index to the reset file.
+	 * Returns the index of the last bootstrap, or 0 if there has been none. If there has been one, this fails unless an
+	 * operator has allowed another by writing that index to the reset file.
 	 */
 	async function readResetIndex(): Promise<number> {
 		const { bootstrapIndex } = tables();
 		if (bootstrapIndex === 0) return 0;
 
-		const given = await settings.resetFile.read();
-		const text =
-			given === 0
-				? `ACL bootstrap no longer allowed (reset index: ${bootstrapIndex})`
-				: `Invalid bootstrap reset index (specified ${given}, reset index: ${bootstrapIndex})`;
-		if (given !== bootstrapIndex) throw new DiscoError(given === 0 ? "ACL_BOOTSTRAP_DONE" : "ACL_INVALID", text);
-		return given;
+		const fileIndex = await settings.resetFile.read();
+		if (fileIndex === bootstrapIndex) return fileIndex;
+
+		if (fileIndex === 0) {
+			throw new DiscoError("ACL_BOOTSTRAP_DONE", `ACL bootstrap no longer allowed (reset index: ${bootstrapIndex})`);
+		}
+		const text = `Invalid bootstrap reset index (specified ${fileIndex}, reset index: ${bootstrapIndex})`;
+		throw new DiscoError("ACL_INVALID", text);
 	}
 
 	return {
@@ -54,7 +55,8 @@ export function bootstrapEndpoint(family: AclFamily): Pick<AclEndpoints, "bootst
 			const index = await readResetIndex();
 			if (secretId !== "") requireSecret(secretId);
 
-			// The file is removed before the write, so that it cannot allow another bootstrap after a snapshot was restored.
+			// Remove the file before the write, so that it cannot be left behind. Otherwise it could allow another bootstrap
+			// after an older snapshot is restored.
 			if (index !== 0) await settings.resetFile.remove();
 
 			const token = managementToken({

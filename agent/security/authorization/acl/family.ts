@@ -20,6 +20,7 @@ export interface AclSettings {
 	readonly allowsAnyAudience?: boolean;
 	/** The file that an operator writes to allow another bootstrap. */
 	readonly resetFile: ResetFile;
+	/** Compiles the selectors of binding rules. */
 	readonly selectorFilter: SelectorFilter;
 	/** Records the requests to this server that are allowed only because of the default policy. */
 	readonly uses?: UseLog;

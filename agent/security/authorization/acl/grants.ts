@@ -48,8 +48,8 @@ function requireTemplate(template: string, name: string, owner: "token" | "role"
 }
 
 /**
- * Merges identities of the same service. An identity without datacenters is valid everywhere, and stays so after the
- * merge.
+ * Merges identities of the same service by combining their datacenters. An empty list of datacenters means all of them,
+ * so if one of the identities has an empty list, so does the result.
  */
 function mergeServiceIdentities(given: AclGrants["serviceIdentities"]): AclGrants["serviceIdentities"] {
 	const merged = new Map<string, ReadonlySet<string>>();

@@ -26,8 +26,8 @@ export function requireValidAclId(id: string, kind: AclKind): void {
 }
 
 /**
- * Returns why the ID is not a valid key, or undefined if it is valid. Consul words these errors differently for its
- * older and newer tables.
+ * Returns why the ID is not a valid key, or undefined if it is valid. Consul words these errors differently for
+ * policies and roles (`isNewerTable`) than for other records, and we match its texts.
  */
 function findIdProblem(id: string, isNewerTable: boolean): string | undefined {
 	const bytes = new TextEncoder().encode(id);

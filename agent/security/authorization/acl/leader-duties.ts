@@ -9,10 +9,12 @@ import type { AclFamily } from "./family.ts";
 /** Pause between sweeps for expired tokens, and before retrying a failed attempt. */
 const pauseMs = 1_000;
 /**
- * Pause before the first retries. It is short because a new server fails only until it learns the other servers'
- * versions.
+ * Pause before the first retries. It is short because a new server's writes fail only until gossip has reported the
+ * other servers' versions.
  */
 const shortPauseMs = 100;
+/** Retries use `shortPauseMs` for about this long. */
+const shortRetriesMsMax = 10_000;
 /** Maximum number of expired tokens that one command deletes. */
 const deletedMax = 1_000;
 const local = { datacenter: "", token: "" };
@@ -50,13 +52,14 @@ export function runLeaderDuties(family: AclFamily, leadership: Leadership | unde
 		} catch (error) {
 			failed = true;
 			failures++;
-			// The first attempts may run before gossip has discovered the other servers.
-			const isEarly = errorCode(error) === "SERVERS_OUTDATED" && failures * shortPauseMs < 10_000;
+			// The first attempts may run before gossip has discovered the other servers, so that error is not worth a warning
+			// yet.
+			const isEarly = errorCode(error) === "SERVERS_OUTDATED" && failures * shortPauseMs < shortRetriesMsMax;
 			if (!isEarly)
 				logger.warn("failed to update built-in or expired tokens; retrying", { error: errorMessage(error) });
 		}
 
-		const delayMs = failed && failures * shortPauseMs < 10_000 ? shortPauseMs : pauseMs;
+		const delayMs = failed && failures * shortPauseMs < shortRetriesMsMax ? shortPauseMs : pauseMs;
 		clock.after(delayMs, () => void run(ownTerm, isFirst && failed));
 	}
 
@@ -67,7 +70,7 @@ export function runLeaderDuties(family: AclFamily, leadership: Leadership | unde
 	}
 
 	leadership?.observe(begin);
-	// A restored snapshot may come from a datacenter without ACLs.
+	// A restored snapshot may come from a datacenter without ACLs, so the built-ins may have to be created again.
 	family.server.store.observe({ restored: begin });
 	begin();
 }
@@ -92,6 +95,7 @@ function missingBuiltins({ tables, settings, clock, random }: AclFamily): readon
 	if (secretId !== "" && tokens.withSecret(secretId).value === undefined) {
 		const description = "Initial Management Token";
 		const token = managementToken({ accessorId: uuid(random), secretId, description, createdMs });
+		// The initial management token also counts as the bootstrap, unless there has already been one.
 		changes.push(
 			bootstrapIndex === 0
 				? { kind: "bootstrap", token, resetIndex: 0 }
@@ -100,6 +104,7 @@ function missingBuiltins({ tables, settings, clock, random }: AclFamily): readon
 	}
 
 	if (tokens.get(anonymousToken.accessorId).value === undefined) {
+		// The anonymous token starts without any policy.
 		const token = { ...managementToken({ ...anonymousToken, createdMs }), policies: [] };
 		changes.push({ kind: "token-set", token, expectedIndex: 0 });
 	}

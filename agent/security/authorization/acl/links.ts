@@ -3,7 +3,7 @@ import type { AclPolicyRecord, AclRoleRecord, AclTables, AclTokenRecord } from "
 import { aclInvalid } from "./errors.ts";
 import { requireValidAclId } from "./ids.ts";
 
-/** Returns the distinct IDs of the policies or roles that a token refers to. */
+/** Resolves a token's references to policies or roles, by name or ID, to distinct IDs. Fails if one does not exist. */
 export function linkedIds(tables: AclTables, kind: "policy" | "role", links: readonly AclReference[]): string[] {
 	const table = kind === "policy" ? tables.policies : tables.roles;
 	const ids = links.map((link) => {
@@ -28,7 +28,10 @@ export function linkedIds(tables: AclTables, kind: "policy" | "role", links: rea
 	return [...new Set(ids)];
 }
 
-/** Returns the distinct IDs of the policies that a role refers to. The error messages differ from those for tokens. */
+/**
+ * Resolves a role's references to policies to distinct IDs. This is separate from `resolveLinkedIds` because Consul's
+ * error messages for roles differ from those for tokens.
+ */
 export function linkedPolicyIds(tables: AclTables, links: readonly AclReference[]): string[] {
 	const ids = links.map((link) => {
 		if ("name" in link) return linkedIds(tables, "policy", [link])[0] as string;

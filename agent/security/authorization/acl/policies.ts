@@ -54,8 +54,8 @@ export function policyEndpoints({
 		policies: (options) => server.read(options, (watchSet) => tables().policies.list(watchSet)),
 
 		async setPolicy(policy, options) {
-			// Parse the rules first, because parsing yields, and another write could take the name between the name check and
-			// the change.
+			// Parse the rules before checking the name. Parsing yields to the event loop, so in the other order another write
+			// could take the name between the check and the change.
 			const rulesError = await inSlices(findRulesError(policy.rules), nodeClock);
 			const previous = findPrevious(policy);
 			requireBuiltinUnchanged(policy, previous);

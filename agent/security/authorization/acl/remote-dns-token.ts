@@ -8,7 +8,7 @@ import type { AclTables, AclTokenRecord } from "../../../state/index.ts";
 const accessorId = "d15c0000-0000-4000-8000-000000000053";
 const template = "builtin/dns";
 
-/** Creates the token in the primary datacenter, from which the others replicate it. */
+/** Creates the global DNS token in the primary datacenter, unless it exists. The other datacenters replicate it. */
 export async function createRemoteDnsToken(acl: AclEndpoints): Promise<void> {
 	const read = { datacenter: "", token: "", consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
 	if ((await acl.token(accessorId, read)).value !== undefined) return;
@@ -26,7 +26,8 @@ export async function createRemoteDnsToken(acl: AclEndpoints): Promise<void> {
 		local: false,
 	};
 
-	await acl.setToken(input, true, { datacenter: "", token: "" });
+	const isNew = true;
+	await acl.setToken(input, isNew, { datacenter: "", token: "" });
 }
 
 /**
@@ -39,7 +40,8 @@ export function remoteTokenMapper(tables: () => AclTables): (secret: string) => 
 
 		const { tokens } = tables();
 		const token = tokens.withSecret(secret).value;
-		return token?.local === true && isDnsOnlyToken(token) ? (tokens.get(accessorId).value?.secretId ?? secret) : secret;
+		if (token?.local !== true || !isDnsOnlyToken(token)) return secret;
+		return tokens.get(accessorId).value?.secretId ?? secret;
 	};
 }
 

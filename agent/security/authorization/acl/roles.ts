@@ -63,7 +63,8 @@ export function roleEndpoints({
 		async setRole(role, options) {
 			const id = findPrevious(role)?.id ?? uuid(random);
 			const policies = linkedPolicyIds(tables(), role.policies);
-			const content = { ...role, ...validateIdentities(role, "role", false), id, policies };
+			const isLocal = false;
+			const content = { ...role, ...validateIdentities(role, "role", isLocal), id, policies };
 			await change(options, { kind: "role-set", role: content });
 			return resolveRoleLinks(tables(), requireWritten(tables().roles.get(id).value, "role"));
 		},

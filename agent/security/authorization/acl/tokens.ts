@@ -12,6 +12,7 @@ import { isReserved, isUuid, requireValidAclId, reservedIdMessage } from "./ids.
 import { linkedIds, resolveTokenLinks } from "./links.ts";
 import { requireWritten } from "./policies.ts";
 
+/** The shortest and the longest lifetime of a token that expires. */
 export const expiryMsMin = 60_000;
 export const expiryMsMax = 24 * 3600_000;
 
@@ -47,6 +48,9 @@ export function tokenWriter({ tables, change, clock, random }: AclFamily): Token
 		return { roles, policies, ...validateIdentities(input, "token", input.local) };
 	}
 
+	/**
+	 * Writes a token if its modify index is still `expectedIndex`, which is 0 for a new token. Returns whether it did.
+	 */
 	async function write(content: AclTokenContent, expectedIndex: number, options: WriteOptions): Promise<boolean> {
 		return change(options, { kind: "token-set", token: content, expectedIndex });
 	}
@@ -109,6 +113,7 @@ export function tokenEndpoints(
 ): Pick<AclEndpoints, "token" | "ownToken" | "expandedToken" | "tokens" | "setToken" | "cloneToken" | "deleteToken"> {
 	const { server, tables, change, clock } = family;
 
+	/** Returns a token as clients see it, or undefined if it does not exist or has expired but is not deleted yet. */
 	function visibleToken(token: AclTokenRecord | undefined): AclToken | undefined {
 		return token === undefined || isExpired(token, clock.nowMs()) ? undefined : resolveTokenLinks(tables(), token);
 	}
@@ -198,7 +203,8 @@ function requireImmutableFieldsUnchanged(input: AclTokenInput, previous: AclToke
 	if (authMethod !== "" && authMethod !== previous.authMethod) {
 		throw aclInvalid(`Cannot change AuthMethod of ${accessorId}`);
 	}
-	if ((expiresAfterMs ?? 0) !== 0 || (expiresMs !== undefined && expiresMs !== previous.expiresMs)) {
+	const changesExpiry = (expiresAfterMs ?? 0) !== 0 || (expiresMs !== undefined && expiresMs !== previous.expiresMs);
+	if (changesExpiry) {
 		throw aclInvalid(`Cannot change expiration time of ${accessorId}`);
 	}
 }

@@ -6,8 +6,9 @@ import type { AclFamily } from "./family.ts";
 const cachedMax = 1_000;
 
 /**
- * Returns the endpoints that track the permissions that tokens use without a matching rule. The leader collects these
- * uses in memory, and agents report them again to the next leader. Uses that a token's policies now allow are left out.
+ * Returns the endpoints that track token uses: the accesses that no rule of the token covers, and that only the default
+ * policy allows. `disco acl suggest` turns them into rules. The leader keeps them only in memory, so agents report them
+ * again to the next leader. Uses that a token's policies now allow are left out of the list.
  */
 export function useEndpoints({
 	server,

@@ -57,6 +57,7 @@ export function authMethodEndpoints({
 				throw aclInvalid("Invalid Auth Method: TokenLocality should be one of 'local' or 'global'");
 			}
 
+			// Check the settings now, and fetch the keys, so that a wrong URL fails here and not at the first login.
 			const { config, keys } = createValidator(authMethod, clock);
 			const field = config.source.kind === "jwks" ? "JWKSURL" : "OIDCDiscoveryURL";
 			await keys.check().catch((error: unknown) => {

@@ -5,8 +5,9 @@ export const bindTypes = ["service", "node", "role", "policy", "templated-policy
 export type BindType = (typeof bindTypes)[number];
 
 /**
- * Replaces `${value.NAME}` in a rule's name with the claim's value, in lower case because identity names cannot contain
- * capitals. `$${` is an escaped `${`. Fails with `ACL_INVALID` for an unknown variable or a missing `}`.
+ * Replaces `${value.NAME}` in a binding rule's name template with the claim's value. The value is converted to lower
+ * case, because identity names cannot contain capitals. `$${` is an escaped `${`. Fails with `ACL_INVALID` for an
+ * unknown variable or a missing `}`.
  */
 export function interpolateBindName(template: string, values: ReadonlyMap<string, string>): string {
 	let filled = "";

@@ -44,6 +44,7 @@ export function bindingRuleEndpoints(
 		const type = bindTypes.find((each) => each === bindType);
 		if (type === undefined) throw aclInvalid(`Invalid Binding Rule: unknown BindType ${JSON.stringify(bindType)}`);
 
+		// The actual claims are known only at login, so check the name templates with a placeholder for each one.
 		const names = [...getValidator(method).config.claimMappings.values()];
 		requireNames(type, rule, new Map(names.map((name) => [name, "fake"])));
 	}

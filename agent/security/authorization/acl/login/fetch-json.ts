@@ -5,7 +5,7 @@ const limits = { timeoutMs: 10_000, bytesMax: 1024 * 1024 };
 
 /**
  * Fetches a small JSON document, using the proxy in `HTTPS_PROXY` or `HTTP_PROXY` if set. If `caCertificate` (PEM) is
- * given, only that CA is trusted.
+ * not empty, only that CA is trusted.
  */
 export async function fetchJson(url: string, caCertificate: string): Promise<unknown> {
 	const ca = caCertificate === "" ? [] : [caCertificate];

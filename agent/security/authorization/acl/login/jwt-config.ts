@@ -18,11 +18,9 @@ export interface JwtConfig {
 	/** Maps a claim to its name in selectors. A claim that begins with `/` is a JSON pointer. */
 	readonly claimMappings: ReadonlyMap<string, string>;
 	readonly listClaimMappings: ReadonlyMap<string, string>;
-	/**
-	 * How long a token is valid if it lacks the claim `exp`, and how long before `exp` it becomes valid if it lacks `nbf`
-	 * and `iat`.
-	 */
+	/** If a token has no `exp` claim, it expires this long after its `iat` or `nbf`, whichever is later. */
 	readonly expirationLeewayMs: number;
+	/** If a token has neither `nbf` nor `iat`, it becomes valid this long before its `exp`. */
 	readonly notBeforeLeewayMs: number;
 	/** The tolerated clock skew. */
 	readonly clockSkewMs: number;
@@ -73,8 +71,8 @@ export function jwtConfig(config: Readonly<Record<string, unknown>>): JwtConfig 
 }
 
 /**
- * Matches the field names case-insensitively. If a field appears in several spellings, the extra ones are rejected as
- * invalid keys, as in Consul.
+ * Returns the known fields under their canonical names, matching them case-insensitively, and rejects all other keys.
+ * If a field appears in several spellings, the extra ones are rejected too, as in Consul.
  */
 function pickFields(config: Readonly<Record<string, unknown>>): RawConfig {
 	const unused = new Set(Object.keys(config));
@@ -105,10 +103,8 @@ function parseKeySource(raw: RawConfig): JwtConfig["source"] {
 		throw invalid(`exactly one of 'JWTValidationPubKeys', 'JWKSURL', or 'OIDCDiscoveryURL' must be set for type "jwt"`);
 	}
 
-	const [jwksCertificate, discoveryCertificate] = [
-		readString(raw, "JWKSCACert"),
-		readString(raw, "OIDCDiscoveryCACert"),
-	];
+	const jwksCertificate = readString(raw, "JWKSCACert");
+	const discoveryCertificate = readString(raw, "OIDCDiscoveryCACert");
 	if (jwksCertificate !== "" && jwksUrl === "") {
 		throw invalid("'JWKSCACert' should not be set unless 'JWKSURL' is set");
 	}
@@ -132,7 +128,7 @@ function parsePublicKey(pem: string, at: number): KeyObject {
 		const key = createPublicKey(pem);
 		if (["rsa", "ec", "ed25519"].includes(key.asymmetricKeyType ?? "")) return key;
 	} catch {
-		// Fall through to `parseError`, which identifies the key.
+		// Ignore this error and throw `parseError` below, which says which key is invalid.
 	}
 	throw parseError;
 }

@@ -10,6 +10,7 @@ export interface ParsedJwt {
 	readonly keyId: string;
 	readonly algorithm: string;
 	readonly claims: JwtClaims;
+	/** The part of the token that the signature covers: the encoded header and claims. */
 	readonly signed: string;
 	readonly signature: Buffer;
 }
@@ -55,7 +56,10 @@ function decodeJsonObject(part: string): JwtClaims | undefined {
 
 /** Only asymmetric algorithms are listed, so that a public key is never used as a shared secret. */
 const algorithms = ["RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512", "EdDSA"];
-/** jose rejects shorter RSA keys, but Consul accepts them. */
+/**
+ * The jose library rejects RSA keys that are shorter than this. Consul accepts them, so they are verified with Node's
+ * crypto module instead.
+ */
 const joseRsaBitsMin = 2048;
 
 /** Returns whether one of the keys signed the token. */
@@ -64,8 +68,8 @@ export async function isSignedByAny(token: ParsedJwt, keys: readonly KeyObject[]
 	const compact = `${token.signed}.${token.signature.toString("base64url")}`;
 	for (const key of keys) {
 		if (isShortRsaKey(key) && isSignedByShortKey(token, key)) return true;
-		// A key that does not fit the algorithm fails with errors of several classes, which all mean that it did not sign
-		// the token.
+		// If a key does not match the algorithm, jose throws errors of several classes. They all mean that the key did not
+		// sign the token, so any error just leads to the next key.
 		const [result] = await Promise.allSettled([compactVerify(compact, key, { algorithms })]);
 		if (result.status === "fulfilled") return true;
 	}
@@ -119,6 +123,7 @@ function readTimestamps(claims: JwtClaims, config: Pick<JwtConfig, "expirationLe
 	const claimMs = (name: string) => {
 		const seconds = claims[name] ?? 0;
 		if (typeof seconds === "number" && Number.isFinite(seconds)) return seconds * 1000;
+		// Consul reports a malformed timestamp with this misleading message.
 		throw aclInvalid("no known key successfully validated the token signature");
 	};
 
@@ -127,12 +132,14 @@ function readTimestamps(claims: JwtClaims, config: Pick<JwtConfig, "expirationLe
 		throw aclInvalid("no issue time, notbefore, or expiration time encoded in token");
 	}
 
+	// A missing claim is 0.
 	const expiresMs = expiryMs || Math.max(issuedMs, startMs) + config.expirationLeewayMs;
-	return { issuedMs, expiresMs, notBeforeMs: startMs || issuedMs || expiresMs - config.notBeforeLeewayMs };
+	const notBeforeMs = startMs || issuedMs || expiresMs - config.notBeforeLeewayMs;
+	return { issuedMs, expiresMs, notBeforeMs };
 }
 
 function requireAudience(claim: unknown, bound: readonly string[]): void {
-	const audiences: readonly unknown[] = Array.isArray(claim) ? claim : claim === undefined ? [] : [claim];
+	const audiences: readonly unknown[] = claim === undefined ? [] : [claim].flat();
 	if (bound.length === 0) {
 		if (audiences.length === 0) return;
 		throw aclInvalid("error validating claims: audience claim found in JWT but no audiences are bound");

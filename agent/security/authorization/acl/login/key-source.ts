@@ -26,7 +26,10 @@ const cacheMs = 5 * 60_000;
 const refetchMs = 10_000;
 /** While the provider is unavailable, cached keys are used up to this age. */
 const outageMsMax = 24 * 3_600_000;
-/** A login waits this long for fresh keys before it falls back to the cached ones. Nomad gives up after 5 s. */
+/**
+ * A login waits this long for fresh keys before it falls back to the cached ones. It is short because Nomad abandons a
+ * login after 5 s.
+ */
 const refreshWaitMs = 2_000;
 const keysMax = 100;
 
@@ -53,10 +56,12 @@ export function keySource(source: JwtConfig["source"], clock: Clock): KeySource 
 
 			const current = await remote.current();
 			if (await isSignedBy(current)) return true;
+
+			// The provider may have added a key since the last fetch, so try again with fresh keys.
 			const newest = await remote.newest();
 			return newest !== current && isSignedBy(newest);
 		},
-		// The provider's discovery document must name this issuer.
+		// With discovery, the issuer is the provider's URL. `fetchKeys` checks that the discovery document agrees.
 		issuer: source.kind === "discovery" ? source.url : "",
 		check: async () => void (await remote.newest()),
 	};
@@ -84,7 +89,8 @@ class RemoteKeys {
 
 		return new Promise((resolve) => {
 			const timer = this.#clock.after(refreshWaitMs, () => resolve(cached));
-			// If the fetch fails, use the cached keys. Only tokens signed with other keys see the error.
+			// If the fetch fails, use the cached keys. The error then affects only tokens that none of them has signed,
+			// because `verifies` calls `newest` for those.
 			void this.newest()
 				.catch(() => cached)
 				.then(resolve)
@@ -92,10 +98,16 @@ class RemoteKeys {
 		});
 	}
 
-	/** Starts a new fetch, or shares one that is running or has just finished. */
+	/**
+	 * Starts a new fetch, unless one is running or finished less than `refetchMs` ago, in which case its result is
+	 * reused.
+	 */
 	newest(): Promise<FetchedKeys> {
 		const nowMs = this.#clock.monotonicMs();
-		if (this.#latest !== undefined && nowMs - (this.#latest.endMs ?? nowMs) < refetchMs) return this.#latest.keys;
+		if (this.#latest !== undefined) {
+			const { keys: latestKeys, endMs = nowMs } = this.#latest;
+			if (nowMs - endMs < refetchMs) return latestKeys;
+		}
 
 		const keys = this.#fetch()
 			.then((fetched) => {

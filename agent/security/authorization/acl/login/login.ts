@@ -32,7 +32,8 @@ export function loginEndpoints(
 			const validator = getValidator(method);
 			const claims = await verifyClaims(bearerToken, validator, family);
 			const grants = resolveBindings(family, method, withEmptyValues(claims, validator));
-			if (Object.values(grants).every((each) => each.length === 0)) {
+			const grantsNothing = Object.values(grants).every((each) => each.length === 0);
+			if (grantsNothing) {
 				throw new DiscoError("PERMISSION_DENIED", "Permission denied");
 			}
 
@@ -81,7 +82,10 @@ async function verifyClaims(
 	return mappedClaims(parsed.claims, config);
 }
 
-/** Adds `names`, the values for interpolating bind names, in which a claim that this login lacks is an empty string. */
+/**
+ * Adds `names` to the claims: the values that are substituted into bind names. It has an entry for every mapped claim,
+ * which is an empty string if this login's token does not have that claim.
+ */
 function withEmptyValues(claims: Claims, { config }: Validator): Claims & { readonly names: Claims["values"] } {
 	const empty = [...config.claimMappings.values()].map((name): [string, string] => [name, ""]);
 	return { ...claims, names: new Map([...empty, ...claims.values]) };

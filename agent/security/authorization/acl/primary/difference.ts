@@ -16,9 +16,10 @@ const batchLengthMax = 256 * 1024;
 export type CopiedIndexes = ReadonlyMap<string, number>;
 
 /**
- * Compares this datacenter's records with the primary's. Only records that have changed in the primary since the last
- * replication are examined. `recordOf` converts a record to the form in which it is stored here. Pass the returned
- * `indexes` to the next comparison, once the changes have been written.
+ * Compares this datacenter's ACL records with the primary's, and returns those to write and those to delete. The
+ * content of a record is compared only if its index in the primary differs from the one in `copied`. `toLocalRecord`
+ * converts a primary's record to the form in which it is stored here. Once the changes have been written, pass the
+ * returned `indexes` to the next call as `copied`.
  */
 export function* diffRecords<Value extends Indexed, Remote extends Indexed>(
 	local: readonly Value[],
@@ -61,8 +62,9 @@ export function* diffRecords<Value extends Indexed, Remote extends Indexed>(
 }
 
 /**
- * Returns the local records that still hold a name that now belongs to a different, changed record. They must have been
- * renamed too, so they can be deleted and written again.
+ * Returns the local records whose name is now used by a different record in `changed`. Such a record must have been
+ * renamed or deleted in the primary datacenter. Deleting it first avoids a name conflict, and a renamed record is then
+ * written again.
  */
 export function renamedHolders<Value extends { readonly id: string; readonly name: string }>(
 	local: readonly Value[],

@@ -42,6 +42,7 @@ export function withPrimary(local: AclEndpoints, primary: PrimaryDatacenter, fam
 
 		async logout(options) {
 			const token = tables().tokens.withSecret(options.token).value;
+			// If tokens are not replicated, a token that is unknown here may be a global one.
 			const isGlobal = token === undefined ? !primary.copiesTokens : !token.local;
 			return isGlobal ? remote().logout(inPrimary(options)) : local.logout(options);
 		},
@@ -59,7 +60,7 @@ function unreplicatedTokenReads(
 ): Pick<AclEndpoints, "token" | "ownToken" | "expandedToken"> {
 	const { defaultPolicy, downPolicy } = family.settings;
 	const globalToken = createGlobalTokenLookup(primary, family);
-	// Index values are not comparable between datacenters.
+	// Indexes are not comparable between datacenters, so reset `minIndex` instead of blocking on it.
 	const inPrimary = (options: ReadOptions) => ({ ...options, datacenter: primary.name, minIndex: 0 });
 
 	return {
