@@ -11,7 +11,7 @@ import { nodeClock } from "../../lib/node/index.ts";
 export interface SnapshotMeta {
 	readonly Version: number;
 	readonly ID: string;
-	/** Newest index in the state. */
+	/** The highest log index that the state includes. */
 	readonly Index: number;
 	readonly Term: number;
 	/** Size of `state.bin` in bytes. */
@@ -25,6 +25,7 @@ export interface ArchiveHead {
 	readonly nowMs: number;
 }
 
+/** A state whose size and checksum are known in advance, so that its content can be streamed into an archive. */
 interface StreamedState {
 	readonly sizeBytes: number;
 	/** Hex-encoded. */
@@ -37,11 +38,11 @@ const archiveSizeBytesMax = 2 * 1024 * 1024 * 1024;
 const metaVersion = 1;
 /** Number of bytes that are hashed in one step, which takes a few milliseconds. */
 const hashedPerStepBytes = 4 * 1024 * 1024;
-/** Level 6 would take three times as long and make archives only a tenth smaller. */
+/** The fastest gzip level. The default, 6, would take three times as long and make archives only 10% smaller. */
 const compressionLevel = 1;
 /**
- * Each piece is unpacked on another thread. On a busy machine, waiting for that thread takes longer than the work
- * itself, so the pieces are large.
+ * Size of the chunks that gunzip produces. Node decompresses each chunk on another thread. On a busy machine, waiting
+ * for that thread takes longer than the work itself, so few large chunks are faster than many small ones.
  */
 const unpackedPieceBytes = 1024 * 1024;
 
@@ -59,6 +60,7 @@ export async function* encodeArchive(
 
 /** Returns the byte offset of the state in the unpacked archive. */
 export function computeStateOffset(head: ArchiveHead, sizeBytes: number): number {
+	// The checksum does not affect the offset, because it is stored after the state.
 	return buildTarEnvelope(head, { sizeBytes, sha256: "" }).before.reduce((sum, piece) => sum + piece.length, 0);
 }
 
@@ -102,7 +104,7 @@ export async function* encodeStreamedArchive(
 	try {
 		yield* tar.pipe(packed) as AsyncIterable<Uint8Array>;
 	} finally {
-		// The reader may have stopped before the end.
+		// The caller may have stopped iterating before the end, so release both streams.
 		tar.destroy();
 		packed.destroy();
 	}
@@ -113,9 +115,10 @@ export async function decodeArchive(
 	archive: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
 ): Promise<{ readonly meta: SnapshotMeta; readonly state: Uint8Array }> {
 	const files = decodeTar(await unpack(archive));
-	const file = (name: string) => files.get(name) ?? fail(`${name} is missing`);
-	const [metaBytes, state, sums] = [file("meta.json"), file("state.bin"), file("SHA256SUMS")];
+	const requireFile = (name: string) => files.get(name) ?? fail(`${name} is missing`);
+	const [metaBytes, state, sums] = [requireFile("meta.json"), requireFile("state.bin"), requireFile("SHA256SUMS")];
 
+	// Each line of SHA256SUMS consists of 64 hex digits, two spaces and a file name.
 	const expected = new Map(
 		new TextDecoder()
 			.decode(sums)
@@ -135,6 +138,7 @@ async function unpack(archive: AsyncIterable<Uint8Array> | Iterable<Uint8Array>)
 	const gunzip = createGunzip({ chunkSize: unpackedPieceBytes });
 	const packed = Readable.from(archive, { objectMode: false });
 	packed.on("error", (error) => gunzip.destroy(error));
+
 	const pieces: Uint8Array[] = [];
 	let sizeBytes = 0;
 
@@ -172,6 +176,10 @@ function parseMeta(bytes: Uint8Array, stateSizeBytes: number): SnapshotMeta {
 	return { Version, ID, Index: Index as number, Term, Size: stateSizeBytes };
 }
 
+/**
+ * Returns the hex-encoded SHA-256 of the pieces. It yields regularly, so that a large state does not block the event
+ * loop.
+ */
 function* sha256(pieces: readonly Uint8Array[]): Steps<string> {
 	const hash = createHash("sha256");
 	for (const piece of pieces) {

@@ -44,16 +44,18 @@ export function backupDir(dir: string, owner: string, measureSpace = diskSpace):
 	}
 
 	/**
-	 * Removes old backups if necessary, so that the disk has room for `wantedBytes` plus the reserve that must stay free.
-	 * Fails with `BACKUP_NO_SPACE` if that is not possible.
+	 * Removes old backups if necessary, so that the disk has room for `neededBytes` plus the reserve that must stay free.
+	 * Fails with `BACKUP_NO_SPACE`, without removing anything, if that is not possible.
 	 */
 	async function makeRoom(wantedBytes: number): Promise<void> {
 		const { freeBytes, sizeBytes } = await measureSpace(dir);
 		const reserveBytes = Math.min(sizeBytes / 2, freeBytesMax);
 		let missingBytes = wantedBytes + reserveBytes - freeBytes;
 
+		// Every backup except the newest one may be removed.
+		const candidates = missingBytes > 0 ? (await list()).slice(0, -1) : [];
 		const expendable: string[] = [];
-		for (const { path } of missingBytes > 0 ? (await list()).slice(0, -1) : []) {
+		for (const { path } of candidates) {
 			if (missingBytes <= 0) break;
 			expendable.push(path);
 			missingBytes -= (await stat(path)).size;
@@ -68,7 +70,10 @@ export function backupDir(dir: string, owner: string, measureSpace = diskSpace):
 		for (const path of expendable) await nodeDisk.remove(path);
 	}
 
-	/** Returns a function that makes room for each piece of one backup. */
+	/**
+	 * Returns a function that makes room for each piece of one backup. The final size is not known in advance, so space
+	 * is reserved in batches that grow with the amount written so far, up to `recheckAfterBytes`.
+	 */
 	function createReserver(): (sizeBytes: number) => Promise<void> {
 		let leftBytes = 0;
 		let writtenBytes = 0;
@@ -86,6 +91,7 @@ export function backupDir(dir: string, owner: string, measureSpace = diskSpace):
 	return {
 		list,
 		async add(snapshot, retain) {
+			// File names have a resolution of one second, for example `OWNER-20260102T030405Z.snap`.
 			const timeMs = Math.floor(snapshot.head.nowMs / 1000) * 1000;
 			const path = join(dir, `${prefix}${new Date(timeMs).toISOString().replaceAll(/[-:]|\.000/g, "")}.snap`);
 			const partial = { path: join(dir, `.${prefix}partial`), scratch: join(dir, `.${prefix}scratch`) };
@@ -101,9 +107,11 @@ export function backupDir(dir: string, owner: string, measureSpace = diskSpace):
 				await removePartialFiles();
 			}
 
-			// If the clock was set back, the new backup does not sort last by name.
+			// Exclude the new backup explicitly. If the clock was set back, it does not sort last and could be mistaken for
+			// an old one.
 			const others = (await list()).filter((each) => each.path !== path);
-			for (const old of others.slice(0, Math.max(0, others.length + 1 - retain))) await nodeDisk.remove(old.path);
+			const excessCount = Math.max(0, others.length + 1 - retain);
+			for (const old of others.slice(0, excessCount)) await nodeDisk.remove(old.path);
 			return { path, timeMs };
 		},
 	};

@@ -22,12 +22,12 @@ export async function writeBackupFile(
 	{ head, state }: { readonly head: ArchiveHead; readonly state: Iterable<Uint8Array> },
 	reserve: (sizeBytes: number) => Promise<void>,
 ): Promise<void> {
-	const digest = await writePieces(scratch, state, { reserve, isSynced: false });
+	const digest = await writePieces(scratch, state, { reserve, shouldSync: false });
 	const archive = encodeStreamedArchive(head, {
 		...digest,
 		pieces: createReadStream(scratch, { highWaterMark: pieceBytes }),
 	});
-	await writePieces(path, archive, { reserve, isSynced: true });
+	await writePieces(path, archive, { reserve, shouldSync: true });
 	await readBackupFile(path, head, digest);
 }
 
@@ -36,10 +36,13 @@ interface Digest {
 	readonly sha256: string;
 }
 
+/**
+ * Writes the pieces to a new file, and returns their total size and checksum. `shouldSync` flushes the file to disk.
+ */
 async function writePieces(
 	path: string,
 	pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
-	{ reserve, isSynced }: { readonly reserve: (sizeBytes: number) => Promise<void>; readonly isSynced: boolean },
+	{ reserve, shouldSync }: { readonly reserve: (sizeBytes: number) => Promise<void>; readonly shouldSync: boolean },
 ): Promise<Digest> {
 	const file = await open(path, "wx", 0o600);
 	const hash = createHash("sha256");
@@ -52,7 +55,7 @@ async function writePieces(
 			sizeBytes += piece.length;
 			await file.writeFile(piece);
 		}
-		if (isSynced) await file.sync();
+		if (shouldSync) await file.sync();
 	} finally {
 		await file.close();
 	}
@@ -68,8 +71,9 @@ export async function readBackupFile(path: string, head: ArchiveHead, { sizeByte
 	const hash = createHash("sha256");
 	const from = computeStateOffset(head, sizeBytes);
 
+	/** Yields only the bytes of `state.bin`, and hashes them along the way. */
 	async function* state(): AsyncGenerator<Uint8Array> {
-		// An error in either stream also ends the loop below.
+		// The callback can ignore errors, because an error in either stream also makes the loop below throw.
 		const unpacked = pipeline(createReadStream(path), createGunzip({ chunkSize: pieceBytes }), () => {});
 		let at = 0;
 		for await (const piece of unpacked as AsyncIterable<Uint8Array>) {
@@ -81,6 +85,7 @@ export async function readBackupFile(path: string, head: ArchiveHead, { sizeByte
 	}
 
 	try {
+		// The records are discarded, because the goal is only to check that they can be decoded.
 		await decodeSnapshot(state(), { add() {}, finish() {} });
 	} catch (error) {
 		throw new DiscoError("SNAPSHOT_INVALID", `${path} cannot be read back: ${errorMessage(error)}`, { cause: error });

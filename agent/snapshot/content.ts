@@ -12,7 +12,10 @@ export interface SnapshotContent {
 	readonly newestIndex: number;
 }
 
-/** Reads the records from an archive in either format. Fails with `SNAPSHOT_INVALID` or `SNAPSHOT_TOO_LARGE`. */
+/**
+ * Reads the records from an archive in disco's or Consul's format. Fails with `SNAPSHOT_INVALID` or
+ * `SNAPSHOT_TOO_LARGE`.
+ */
 export async function readSnapshotContent(archive: AsyncIterable<Uint8Array>): Promise<SnapshotContent> {
 	const { meta, state } = await decodeArchive(archive);
 	const newestIndex = meta.Index;

@@ -15,8 +15,9 @@ import { encodeConsulState, isConsulState } from "./consul/consul-state.ts";
 
 const pieceSizeBytes = 64 * 1024;
 /**
- * The data format that a restore needs to keep the enrollment. Servers with an older format would replace the
- * enrollment, and then diverge from the others.
+ * The lowest data format in which a restore can preserve the enrollment (the cluster's agents, join tokens and CAs).
+ * Servers with an older format would overwrite the enrollment with the snapshot's, and their state would then diverge
+ * from that of the other servers.
  */
 const keptEnrollmentFormat = 4;
 
@@ -34,11 +35,15 @@ export function snapshotEndpoints(
 	/** Restores run one at a time, because each needs twice as much memory as the whole state. */
 	const restores = new InOrder();
 
-	/** Converts the state of a Consul snapshot to disco's format, before anything is replaced. */
+	/**
+	 * Converts the state of a Consul snapshot to disco's format. This runs before the restore begins, so an invalid
+	 * snapshot leaves the current state untouched.
+	 */
 	async function convertFromConsul(state: Uint8Array): Promise<readonly Uint8Array[]> {
 		const skipped = new Map<string, number>();
 		const pieces = await inSlices(encodeConsulState(state, skipped), nodeClock);
 
+		// Consul's internal records hold no user data, so they are not worth reporting.
 		const lost = [...skipped].filter(([name]) => !consulInternalRecords.has(name));
 		const leftOut = lost.map(([name, count]) => `${name} (${count})`).join(", ");
 		logger.info("restoring a Consul snapshot", { "records left out": leftOut || "none" });
@@ -61,6 +66,8 @@ export function snapshotEndpoints(
 
 	return {
 		async save(options) {
+			// Let a large recursive delete finish in slices first. Taking the snapshot would otherwise finish it in one
+			// blocking step.
 			await server.store.settled();
 			const snapshot = await server.read({ ...options, minIndex: 0 }, () => ({
 				index: Math.max(1, log.state().appliedIndex),
@@ -87,9 +94,9 @@ export function snapshotEndpoints(
 }
 
 /**
- * Verifies that this version can read a state, and splits it into pieces. Without this check, newer servers could read
- * more of it than this one during an upgrade, and their states would diverge. Fails with `SNAPSHOT_INVALID` or
- * `DATA_NEWER`.
+ * Verifies that this version can decode every record of a state, and splits the state into pieces. During an upgrade, a
+ * state that only the newer servers can fully read would otherwise be restored, and the servers would diverge. Fails
+ * with `SNAPSHOT_INVALID` or `DATA_NEWER`.
  */
 function* validateAndSplit(state: Uint8Array): Steps<Uint8Array[]> {
 	const isPauseDue = pauseCounter();

@@ -13,6 +13,7 @@ export interface SavedServer {
 export function savedServers({ records }: SnapshotContent): readonly SavedServer[] {
 	const hosts = new Map(records.flatMap(({ kind, value }) => (kind === "node" ? [[value.node, value.address]] : [])));
 	return records.flatMap(({ kind, value }) => {
+		// Each server is registered in the catalog as an instance of the service `consul`.
 		if (kind !== "service" || value.id !== "consul") return [];
 		const host = hosts.get(value.node);
 		return host === undefined ? [] : [{ Node: value.node, Address: hostPort(host, value.port) }];
@@ -29,7 +30,7 @@ export function summarizeSnapshot(content: SnapshotContent) {
 	for (const record of content.records) restore.add(record);
 	restore.finish();
 
-	const count = (wanted: SnapshotRecord["kind"]) => content.records.filter(({ kind }) => kind === wanted).length;
+	const count = (kind: SnapshotRecord["kind"]) => content.records.filter((record) => record.kind === kind).length;
 	const { nodes, services, instances } = store.catalogUsage().value;
 	return {
 		Servers: savedServers(content),

@@ -11,8 +11,8 @@ export class AutopilotTable {
 	}
 
 	/**
-	 * Replaces the record. If `expected` is given and differs from the record's `modifyIndex` (0: no record exists yet),
-	 * it changes nothing and returns false.
+	 * Replaces the record. If `expectedIndex` is set and differs from the record's `modifyIndex` (0: no record exists
+	 * yet), it changes nothing and returns false. If `content` has no `lostServers`, the stored list is preserved.
 	 */
 	set(index: number, content: AutopilotContent & WithLostServers, expected: number | undefined): boolean {
 		if (expected !== undefined && expected !== (this.#record?.modifyIndex ?? 0)) return false;

@@ -8,7 +8,7 @@ import type { Watches } from "./watches.ts";
 
 /** Stores the network coordinates of nodes, one per segment. They are deleted together with their node. */
 export class CoordinateTable {
-	/** Keyed by node, segment. */
+	/** Keyed by node name and then by segment. */
 	readonly #table: ListedTable<CoordinateRecord>;
 
 	constructor(watches: Watches, journal: Journal) {
@@ -36,6 +36,7 @@ export class CoordinateTable {
 		this.#table.changed(index);
 	}
 
+	/** Deletes the coordinates of a node that was removed or renamed. */
 	nodeGone(index: number, node: string): void {
 		const gone = this.#recordsForNode(node);
 		for (const record of gone) this.#table.delete(compositeKey(foldCase(record.node), record.segment));

@@ -3,8 +3,9 @@ import type { OrderedMap } from "./ordered-map.ts";
 import type { KvRecord, WriteOrigin } from "./records.ts";
 
 /**
- * The keys that one large recursive delete has removed. The tombstones and the history process them later, in slices.
- * Each consumer has its own instance, because an instance tracks how far it has been read.
+ * The records that one large recursive KV delete has removed. To avoid blocking the event loop, the follow-up work
+ * (adding tombstones, subtracting sizes and recording history) processes them later, a batch at a time. An instance is
+ * also a cursor over the records, so each of these tasks needs its own instance.
  */
 export class DeletedTree {
 	readonly index: number;
@@ -42,6 +43,7 @@ export class DeletedTree {
 		return isRemaining ? this.#records.get(orderKey) : undefined;
 	}
 
+	/** Returns whether the delete removed this key, regardless of whether `take` has returned it. */
 	has(key: string): boolean {
 		return this.#records.has(byteOrderKey(key));
 	}

@@ -10,11 +10,13 @@ export interface SignerContent {
 	 * primary datacenter's CA, accept certificates signed by this key.
 	 */
 	readonly chain: readonly string[];
-	/** The private key, encrypted with a seal key that the state does not contain. */
+	/**
+	 * The private key, encrypted with a symmetric key (the seal key). The state never holds the seal key in plain text.
+	 */
 	readonly sealedKey: string;
 	/**
-	 * The seal key, encrypted with the public key of each server that still needs it, by node ID. All other servers have
-	 * it in their identity files.
+	 * Copies of the seal key for the servers that do not have it yet, keyed by node ID. Each copy is encrypted with that
+	 * server's public key. All other servers already have the seal key in their identity files.
 	 */
 	readonly sealKeys: Readonly<Record<string, string>>;
 }
@@ -42,16 +44,19 @@ export interface EnrollmentContent {
 	 */
 	readonly trustDomain?: string;
 	readonly rotation?: RotationContent;
-	/** The balancers' secret after a rotation: its ID, and an encrypted copy for each server, by node ID. */
+	/**
+	 * The key that protects the routes' certificates: its ID, and an encrypted copy for each server, keyed by node ID.
+	 * Present only after that key has been rotated.
+	 */
 	readonly routesKey?: { readonly id: string; readonly sealed: Readonly<Record<string, string>> };
 	/**
-	 * Subjects (as Node prints them) of CAs whose keys were stolen. Servers close connections that use a certificate
-	 * signed by one of them.
+	 * Subjects (in the format of Node.js's `X509Certificate`) of CAs whose keys were stolen. Servers close connections
+	 * that use a certificate signed by one of them.
 	 */
 	readonly revoked?: readonly string[];
 	/**
-	 * How far a previously open cluster has progressed toward being secure. Absent if the cluster was secure from the
-	 * start.
+	 * The stage that the cluster has reached in its migration from unsecured to secure. Absent if the cluster was secure
+	 * from the start.
 	 */
 	readonly stage?: ClusterStage;
 }
@@ -67,8 +72,8 @@ export interface LegacyEnrollmentContent {
 }
 
 /**
- * A `datacenter` record stands for all agents of that datacenter. Its node name is `*.NAME`, and it has the ID and key
- * of the datacenter's CA.
+ * The kind of agent that is admitted. `datacenter` is not a single agent, but stands for all agents of another
+ * datacenter. Its record has the node name `*.NAME`, and the ID and key of that datacenter's CA.
  */
 export type AgentKind = "server" | "client" | "datacenter";
 
@@ -102,21 +107,23 @@ export interface AdmissionRecord {
 	/** When its certificate expires. */
 	readonly expiresMs: number;
 	/**
-	 * The `caId` of the key that signed its certificate. Absent in data format 3, where a cluster had only one such key.
+	 * The ID (`caId`) of the CA key that signed the agent's certificate. Absent in data format 3, where a cluster had
+	 * only one such key.
 	 */
 	readonly signerId?: string;
-	/** PEM. Only for servers, and absent in data format 3. */
+	/** The agent's public key in PEM. Set only for servers, and absent in data format 3. */
 	readonly publicKey?: string;
 	/** Whether it is a Consul client agent. */
 	readonly isConsul?: boolean;
 	/** Accessor IDs of the tokens that were issued to it. */
 	readonly accessorIds: readonly string[];
-	/** Whether the servers reject its certificate. */
+	/** Whether the agent was removed from the cluster. If so, the servers reject its certificate. */
 	readonly isRemoved: boolean;
 }
 
+/** A write to the enrollment table, as it is stored in the Raft log. */
 export type EnrollmentChange =
-	/** Has no effect if the cluster already has a CA. */
+	/** Stores the cluster's first CA. Has no effect if the cluster already has one. */
 	| { readonly kind: "create"; readonly content: EnrollmentContent | LegacyEnrollmentContent }
 	/**
 	 * Replaces the content of the cluster's record if its `modifyIndex` is still `index`. Needs data format 4 on all
@@ -137,8 +144,9 @@ export type EnrollmentChange =
 
 export type EnrollmentSnapshotRecord =
 	/**
-	 * Also includes the fields of data format 3, so that older servers can read the snapshots of newer ones during an
-	 * upgrade. The kind keeps the name "membership", because `disco snapshot` displays it.
+	 * The enrollment record. It also includes the fields of data format 3, so that older servers can read the snapshots
+	 * of newer ones during an upgrade. The kind is called "membership" rather than "enrollment", and cannot be renamed,
+	 * because `disco snapshot` displays it.
 	 */
 	| { readonly kind: "membership"; readonly value: LegacyEnrollmentContent & Indexed & Partial<EnrollmentContent> }
 	| { readonly kind: "join-token"; readonly value: JoinTokenRecord }

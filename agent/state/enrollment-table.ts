@@ -12,7 +12,9 @@ import type { QueryResult } from "./records.ts";
 import type { WatchSet } from "./watch-set.ts";
 import type { Watches } from "./watches.ts";
 
-/** Records who belongs to the cluster: its CA, the join tokens, and the admitted agents. */
+/**
+ * Stores the data that decides which agents belong to the cluster: its CAs, the join tokens, and the admitted agents.
+ */
 export class EnrollmentTable {
 	readonly #watches: Watches;
 	#record: EnrollmentRecord | undefined;
@@ -23,7 +25,7 @@ export class EnrollmentTable {
 		this.#watches = watches;
 	}
 
-	/** Returns the cluster's record. Changes to join tokens and agents do not wake its watchers. */
+	/** Returns the record with the cluster's CAs. Changes to join tokens and agents do not wake its watchers. */
 	get(watchSet?: WatchSet): QueryResult<EnrollmentRecord | undefined> {
 		watchSet?.addTable(this.#watches, "enrollment");
 		return { index: this.#record?.modifyIndex ?? 1, value: this.#record };
@@ -72,6 +74,7 @@ export class EnrollmentTable {
 			case "admit":
 				if (this.#admissions.get(change.admission.nodeId)?.isRemoved === true) return false;
 				if (this.isNameTaken(change.admission.node, change.admission.nodeId)) return false;
+				// Consume the token last, so that a rejected admission does not use it up.
 				if (change.usedToken !== "" && !this.#consumeToken(change.usedToken)) return false;
 				this.#admissions.set(change.admission.nodeId, Object.freeze(change.admission));
 				return true;
@@ -122,9 +125,11 @@ export class EnrollmentTable {
 function toCurrentFormat(content: LegacyEnrollmentContent | EnrollmentContent): EnrollmentContent {
 	const { authority, sealedKey, ...current } = content as LegacyEnrollmentContent & Partial<EnrollmentContent>;
 	const signer = { certificate: authority, chain: [], sealedKey, sealKeys: {} };
+	// Content that is already in the current format has both fields, so `current` overrides these fallbacks.
 	return { authorities: [authority], signer, ...current };
 }
 
+/** Adds the fields of data format 3, so that older servers can read the record from a snapshot. */
 function withLegacyFields(record: EnrollmentRecord) {
 	const { certificate, sealedKey } = record.signer;
 	return { ...record, authority: certificate, sealedKey };

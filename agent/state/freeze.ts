@@ -1,4 +1,7 @@
-/** Freezes plain data recursively and returns it. Byte arrays cannot be frozen; no code writes to them. */
+/**
+ * Freezes plain data recursively and returns it. Byte arrays are skipped, because JavaScript cannot freeze them; this
+ * is safe because no code writes to them.
+ */
 export function deepFreeze<Value>(value: Value): Value {
 	if (typeof value !== "object" || value === null || ArrayBuffer.isView(value) || Object.isFrozen(value)) return value;
 	if (Array.isArray(value)) for (const item of value) deepFreeze(item);
@@ -21,8 +24,13 @@ export function sameContent(a: unknown, b: unknown, ignored?: ReadonlySet<string
 
 	const left = a as Record<string, unknown>;
 	const right = b as Record<string, unknown>;
-	for (const field in left) if (!sameContent(left[field], right[field]) && ignored?.has(field) !== true) return false;
-	for (const field in right)
-		if (right[field] !== undefined && !Object.hasOwn(left, field) && ignored?.has(field) !== true) return false;
+	for (const field in left) {
+		if (!sameContent(left[field], right[field]) && ignored?.has(field) !== true) return false;
+	}
+
+	for (const field in right) {
+		const isOnlyInRight = right[field] !== undefined && !Object.hasOwn(left, field);
+		if (isOnlyInRight && ignored?.has(field) !== true) return false;
+	}
 	return true;
 }

@@ -6,7 +6,7 @@
 export class Journal {
 	#inverses: (() => void)[] | undefined;
 
-	/** Whether a transaction is running. Tables check this before they look up the previous value. */
+	/** Whether a transaction is running. Tables check this first, so that they prepare undo steps only when necessary. */
 	get recording(): boolean {
 		return this.#inverses !== undefined;
 	}
@@ -15,7 +15,8 @@ export class Journal {
 		this.#inverses = [];
 	}
 
-	note(inverse: () => void): void {
+	/** Registers a function that undoes a change. Does nothing outside of a transaction. */
+	onRollback(inverse: () => void): void {
 		this.#inverses?.push(inverse);
 	}
 

@@ -8,31 +8,36 @@ export interface KeptEnrollment {
 }
 
 /**
- * Returns the tables of a restored snapshot, but with the current CAs, agents and join tokens. This way, an old
- * snapshot cannot bring back removed agents or used join tokens, and a snapshot from another cluster cannot change who
- * belongs to this one.
+ * Returns the tables of a restored snapshot, but with the current enrollment: the CAs, agents and join tokens. This
+ * way, an old snapshot cannot bring back removed agents or used join tokens, and a snapshot from another cluster cannot
+ * change which agents belong to this one.
  *
- * The agents keep their ACL tokens, and so does the operator. Agent tokens in the snapshot that no longer belong to an
- * agent are deleted.
+ * The current agents keep their ACL tokens, and so does the operator who requested the restore. Agent tokens in the
+ * snapshot that no longer belong to an agent are deleted.
  */
 export function withKeptEnrollment(restored: Tables, current: Tables, { accessorId }: KeptEnrollment): Tables {
 	if (current.enrollment.get().value === undefined) return restored;
 
+	// Remove all agent tokens from the restored tables. Those that are still in use are added back below.
 	const knownAgents = [...restored.enrollment.admissions(), ...current.enrollment.admissions()];
 	for (const id of knownAgents.flatMap((each) => each.accessorIds)) restored.acl.tokens.unload(id);
 
 	const agents = current.enrollment.admissions().filter(({ isRemoved }) => !isRemoved);
-	const keptTokenIds = [...agents.flatMap((each) => each.accessorIds), ...(accessorId === "" ? [] : [accessorId])];
+	const operatorTokenIds = accessorId === "" ? [] : [accessorId];
+	const keptTokenIds = [...agents.flatMap((each) => each.accessorIds), ...operatorTokenIds];
 	for (const id of keptTokenIds) {
 		const token = current.acl.tokens.get(id).value;
 		if (token !== undefined) replaceToken(restored, token);
 	}
 	restored.acl.keepBootstrap(current.acl.bootstrapIndex);
 
+	// The `authority` table holds the datacenter's CA, which is separate from the enrollment's CAs.
 	const hasCa = current.authority.get().value !== undefined;
-	return { ...restored, enrollment: current.enrollment, ...(hasCa ? { authority: current.authority } : {}) };
+	const currentCa = hasCa ? { authority: current.authority } : {};
+	return { ...restored, enrollment: current.enrollment, ...currentCa };
 }
 
+/** Adds a token to the tables, after removing any token that has the same secret or the same accessor ID. */
 function replaceToken({ acl }: Tables, token: AclTokenRecord): void {
 	const sameSecret = acl.tokens.withSecret(token.secretId).value;
 	if (sameSecret !== undefined) acl.tokens.unload(sameSecret.accessorId);

@@ -9,12 +9,12 @@ import type { QueryResult } from "./records.ts";
 const lengthMin = 2_048;
 /** Limits the number of items in all lists together. */
 const itemsMax = 1_000_000;
-/** With more changes than this, reading all items again is just as fast. */
+/** If more items than this have changed, patching a cached list is no faster than reading all items again. */
 const changesMax = 512;
 
 interface CachedList<Item> {
 	readonly result: QueryResult<readonly Item[]>;
-	/** The position of the newest change that the list contains. */
+	/** The cache's `position` when the list was read. Changes after that position still have to be applied. */
 	readonly position: number;
 }
 
@@ -31,17 +31,19 @@ export class ListCache<Item> {
 		this.#getSortKey = getSortKey;
 	}
 
-	/** The position after the last change. Lists that are read from now on contain all changes before it. */
+	/** The current position in the sequence of changes. A list that is read now includes all changes before it. */
 	get position(): number {
 		return this.#changes.end;
 	}
 
 	/** Call this for each item that is added, changed or removed. */
 	changed(sortKey: string): void {
-		if (this.#changes.add(sortKey)) this.#lists.clear();
+		// Once old changes have been dropped, cached lists may be too old to patch, so free their memory.
+		const hasDroppedChanges = this.#changes.add(sortKey);
+		if (hasDroppedChanges) this.#lists.clear();
 	}
 
-	/** Caches a result that was read at the given position. */
+	/** Caches a result that was read at the given position, unless the list is too short to benefit. */
 	keep(query: string, result: QueryResult<readonly Item[]>, position = this.position): void {
 		const { length } = result.value;
 		if (length >= lengthMin) this.#lists.set(query, { result, position }, length + 1);
@@ -66,7 +68,7 @@ export class ListCache<Item> {
 		return { list: patchedList(value, changes, this.#getSortKey), indexBefore: index, changed };
 	}
 
-	/** Call this instead of `changed` after a very large number of changes. */
+	/** Drops all cached lists. Call this instead of `changed` when too many items have changed to report each one. */
 	manyChanged(): void {
 		this.#changes.forget();
 		this.#lists.clear();

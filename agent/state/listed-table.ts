@@ -8,8 +8,8 @@ import type { WatchSet } from "./watch-set.ts";
 import type { TableName, Watches } from "./watches.ts";
 
 /**
- * Stores records in key order, with a single index for the whole table. Every change advances that index and wakes
- * every query that read from the table. `list` returns the same object until something changes.
+ * Stores records in key order, with a single modification index for the whole table. Every change advances that index
+ * and wakes every blocking query that read from the table. `list` returns the same object until something changes.
  */
 export class ListedTable<Value> {
 	readonly #name: TableName;
@@ -66,6 +66,7 @@ export class ListedTable<Value> {
 		this.#records.delete(key);
 	}
 
+	/** Completes a write: advances the table's index, drops the cached list and wakes the blocking queries. */
 	changed(index: number): void {
 		assert(
 			index >= this.#index,
@@ -73,7 +74,7 @@ export class ListedTable<Value> {
 		);
 
 		const before = this.#index;
-		this.#journal.note(() => {
+		this.#journal.onRollback(() => {
 			this.#index = before;
 		});
 		this.#index = index;

@@ -3,7 +3,8 @@ import { assert } from "../../lib/errors.ts";
 import type { Journal } from "./journal.ts";
 import { Cursor, cutPrefixed, visitFrom } from "./tree-nodes.ts";
 
-// The package is CommonJS: Node and esbuild import `module.exports`, but Vitest imports its `default`.
+// The package is CommonJS. For a default import, Node and esbuild provide all of `module.exports`, whereas Vitest
+// provides only its `default` property. Accept both.
 const BTree: typeof sortedBtree.default = "default" in sortedBtree ? sortedBtree.default : sortedBtree;
 
 /** Compares strings in their native order. Only identical keys are equal. */
@@ -39,12 +40,13 @@ export class OrderedMap<Value> {
 
 	/**
 	 * The total size of all values. Values that `takePrefixed` has moved out still count until they are passed to
-	 * `uncount`.
+	 * `subtractSize`.
 	 */
 	get sizeBytes(): number {
 		return this.#sizeBytes;
 	}
 
+	/** Subtracts the size of a value that `takePrefixed` has moved out from `sizeBytes`. */
 	uncount(value: Value): void {
 		this.#sizeBytes -= this.#getSize?.(value) ?? 0;
 	}
@@ -62,7 +64,9 @@ export class OrderedMap<Value> {
 	}
 
 	delete(key: string): boolean {
-		if (this.#getSize !== undefined || this.#journal?.recording === true) this.#changed(key, this.get(key), undefined);
+		// Look up the old value only if the size total or the journal needs it.
+		const needsOldValue = this.#getSize !== undefined || this.#journal?.recording === true;
+		if (needsOldValue) this.#changed(key, this.get(key), undefined);
 		return this.#cursor.delete(key);
 	}
 
@@ -81,8 +85,8 @@ export class OrderedMap<Value> {
 	}
 
 	/**
-	 * Calls `visit` for at most `countMax` values whose key begins with `prefix` and is above `after`, in order. Returns
-	 * the last visited key if more values may follow, otherwise undefined.
+	 * Calls `visit` for at most `countMax` values whose key begins with `prefix` and sorts after `after`, in order.
+	 * Returns the last visited key, which can be passed as `after` to continue, or undefined if no values are left.
 	 */
 	visitSome(
 		prefix: string,
@@ -121,8 +125,8 @@ export class OrderedMap<Value> {
 	}
 
 	/**
-	 * Moves the values whose key begins with `prefix` to a new map, in a time that does not depend on their number. Do
-	 * not call this in a transaction, because it cannot be undone.
+	 * Moves the values whose key begins with `prefix` to a new map. This is fast however many values there are. Do not
+	 * call this in a transaction, because it cannot be undone.
 	 */
 	takePrefixed(prefix: string): OrderedMap<Value> {
 		assert(this.#journal?.recording !== true, "a transaction must delete keys one by one");
@@ -153,6 +157,7 @@ export class OrderedMap<Value> {
 		const copy = new OrderedMap<Value>();
 		copy.#tree = this.#tree.clone();
 		copy.#cursor = new Cursor(copy.#tree);
+		// The nodes are now shared with the copy, so the cursor must no longer modify them in place.
 		this.#cursor.reset();
 		return copy;
 	}
@@ -160,13 +165,16 @@ export class OrderedMap<Value> {
 	/** Updates the total size after a key's value has changed, and records how to undo the change. */
 	#changed(key: string, before: Value | undefined, after: Value | undefined): void {
 		const getSize = this.#getSize;
-		if (getSize !== undefined)
-			this.#sizeBytes += (after === undefined ? 0 : getSize(after)) - (before === undefined ? 0 : getSize(before));
+		if (getSize !== undefined) {
+			const addedBytes = after === undefined ? 0 : getSize(after);
+			const removedBytes = before === undefined ? 0 : getSize(before);
+			this.#sizeBytes += addedBytes - removedBytes;
+		}
 		if (this.#journal?.recording === true) this.#recordUndo(this.#journal, key, before);
 	}
 
 	#recordUndo(journal: Journal, key: string, before: Value | undefined): void {
-		journal.note(() => {
+		journal.onRollback(() => {
 			if (before === undefined) this.delete(key);
 			else this.set(key, before);
 		});

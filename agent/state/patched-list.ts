@@ -9,7 +9,8 @@ export function patchedList<Item>(
 ): Item[] {
 	const copy = [...list];
 
-	// Work backward, so that the earlier positions stay valid.
+	// Positions are looked up in the original list. Apply the changes from last to first, so that an insertion or removal
+	// does not shift the positions that are still needed.
 	for (const sortKey of [...changes.keys()].sort().reverse()) {
 		const at = lowerBound(list, sortKey, getSortKey);
 		const existing = list[at];

@@ -1,8 +1,8 @@
 /**
  * Stores values under prefixes and finds all stored prefixes of a given key.
  *
- * A search does one hash lookup for each distinct prefix length, up to the length of the key. Only a few lengths are in
- * use, because clients watch prefixes such as `service/api/`.
+ * A search does one hash lookup for each distinct prefix length, up to the length of the key. This is fast in practice,
+ * because clients watch similar prefixes, such as `service/api/`, so only a few lengths are in use.
  */
 export class PrefixMap<Value> {
 	readonly #values = new Map<string, Value>();

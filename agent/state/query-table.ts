@@ -14,10 +14,10 @@ import type { Watches } from "./watches.ts";
 export class QueryTable {
 	readonly #table: ListedTable<PreparedQueryRecord>;
 
-	// Derived from the records.
+	// Secondary indexes, derived from the records.
 	/** Maps a lowercase name to the ID of the query or template. Only a template can have an empty name. */
 	readonly #idsByName: OrderedMap<string>;
-	/** IDs, keyed by session, query ID. */
+	/** Query IDs, keyed by session ID and then by query ID. */
 	readonly #idsBySession: OrderedMap<string>;
 
 	constructor(watches: Watches, journal: Journal) {
@@ -78,6 +78,7 @@ export class QueryTable {
 		this.#table.changed(index);
 	}
 
+	/** Deletes the queries that belong to a session that has ended. */
 	sessionEnded(index: number, session: string): void {
 		for (const id of this.#idsBySession.prefixed(compositeKey(session))) this.delete(index, id);
 	}

@@ -2,8 +2,8 @@
 const rememberedMin = 1_024;
 
 /**
- * Tracks the most recently changed names. A reader that keeps a copy of a large table remembers its position here, so
- * that it only has to look at what has changed since.
+ * Tracks the most recently changed names. Each change has a position, which counts up from 0. A reader that keeps a
+ * copy of a large table remembers `end`, and later passes it to `since` to find out which names it has to reload.
  */
 export class RecentChanges {
 	#names: string[] = [];
@@ -15,8 +15,8 @@ export class RecentChanges {
 	}
 
 	/**
-	 * Records a change, even one that is undone later. Returns true if the older half of the changes was dropped to make
-	 * room.
+	 * Records a change. It stays recorded even if its transaction is rolled back, which only causes an unnecessary
+	 * reload. Returns true if the older half of the changes was dropped to make room.
 	 */
 	add(name: string): boolean {
 		this.#names.push(name);
@@ -26,13 +26,15 @@ export class RecentChanges {
 		return true;
 	}
 
-	/** Records that too many names changed to list them. */
+	/** Records that too many names changed to list them. `since` then returns undefined for all earlier positions. */
 	forget(): void {
 		this.#names = [];
 		this.#end++;
 	}
 
-	/** Returns the names that changed after this position, or undefined if there were too many changes. */
+	/**
+	 * Returns the names that changed after this position, or undefined if some of those changes are no longer remembered.
+	 */
 	since(position: number): ReadonlySet<string> | undefined {
 		const first = this.#names.length - (this.#end - position);
 		return first < 0 ? undefined : new Set(this.#names.slice(first));

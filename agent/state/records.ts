@@ -1,9 +1,11 @@
 import type { CheckStatus } from "../../lib/api/index.ts";
 
 /**
- * The types of the stored records. Records are frozen when they are stored and never modified: a write replaces them.
- * `createIndex` is the log index of the write that created the record, and `modifyIndex` is the log index of the last
- * write that changed its content.
+ * The indexes that most stored records have. `createIndex` is the log index of the write that created the record, and
+ * `modifyIndex` is the log index of the last write that changed its content.
+ *
+ * In this file, a `...Content` type holds the fields that a write provides, and the matching `...Record` type adds
+ * these indexes. Records are frozen when they are stored and never modified: a write replaces them.
  */
 export interface Indexed {
 	readonly createIndex: number;
@@ -22,7 +24,7 @@ export interface Locality {
 export interface NodeContent {
 	/** UUID, or empty for a node without an agent. */
 	readonly id: string;
-	/** Case-insensitive. */
+	/** The node's name, which is case-insensitive. */
 	readonly node: string;
 	readonly address: string;
 	readonly datacenter: string;
@@ -62,13 +64,13 @@ export interface ServiceContent {
 	readonly id: string;
 	readonly service: string;
 	readonly kind: string;
-	/** Tags in the given order, including duplicates. Null if the registration had none. */
+	/** Tags in the order in which they were registered, including duplicates. Null if the registration had none. */
 	readonly tags: readonly string[] | null;
 	readonly address: string;
 	readonly taggedAddresses: Readonly<Record<string, ServiceAddress>> | null;
 	readonly meta: StringMap | null;
 	readonly port: number;
-	/** Never empty. */
+	/** The named ports of a multi-port service. If present, the list is never empty. */
 	readonly ports?: readonly ServicePort[];
 	/** Path of the Unix socket on which the service listens. */
 	readonly socketPath?: string;
@@ -88,8 +90,8 @@ export interface CheckContent {
 	readonly checkId: string;
 	readonly name: string;
 	/**
-	 * A catalog registration may use any other string, too (`catalog-registration.ts`). Such a string counts as none of
-	 * the three statuses.
+	 * Despite the type, a check that is registered directly in the catalog may have any string as its status (see
+	 * `catalog-registration.ts`). Such a check is neither passing, warning nor critical.
 	 */
 	readonly status: CheckStatus;
 	readonly notes: string;
@@ -97,11 +99,11 @@ export interface CheckContent {
 	/** Empty for a node check. */
 	readonly serviceId: string;
 	readonly serviceName: string;
-	/** Tags of the service when the check was written. Null if none were given. */
+	/** Tags of the service at the time the check was written. Null if the service had none. */
 	readonly serviceTags: readonly string[] | null;
 	/** `http`, `tcp`, `script`, `ttl` and so on. Empty if the check was registered in the catalog without a type. */
 	readonly type: string;
-	/** Go durations as given, or empty. */
+	/** Like `timeout`, a Go duration as the client wrote it (such as `10s`), or empty. */
 	readonly interval: string;
 	readonly timeout: string;
 	readonly exposedPort: number;
@@ -117,11 +119,12 @@ export interface CheckRecord extends CheckContent, Indexed {
 
 export interface KvRecord extends Indexed {
 	readonly key: string;
-	/** 0 to 2^64-1. */
+	/** An unsigned 64-bit number that is opaque to the server. */
 	readonly flags: bigint;
 	readonly value: Uint8Array;
 	/** ID of the session that holds the lock. */
 	readonly session?: string;
+	/** Incremented each time a session acquires the lock. */
 	readonly lockIndex: number;
 }
 
@@ -157,7 +160,10 @@ export interface Deregistration {
 	readonly checkId?: string;
 }
 
-/** One change to the key-value table. */
+/**
+ * One change to the key-value table. `cas` (check-and-set) and `delete-cas` apply only if the key's `modifyIndex` is
+ * `index`. `lock` and `unlock` also write the value. `delete-tree` deletes all keys under a prefix.
+ */
 export type KvWrite =
 	| { readonly operation: "set"; readonly key: string; readonly value: Uint8Array; readonly flags: bigint }
 	| {
@@ -189,7 +195,7 @@ export interface SessionContent {
 	readonly node: string;
 	readonly behavior: SessionBehavior;
 	readonly lockDelayMs: number;
-	/** A Go duration as given, or empty. */
+	/** A Go duration as the client wrote it (such as `30s`), or empty if the session does not expire. */
 	readonly ttl: string;
 	/** IDs of the node's checks. The session ends when one of them becomes critical or is deregistered. */
 	readonly nodeChecks: readonly string[];
@@ -215,13 +221,16 @@ export interface QueryTemplate {
 	readonly removeEmptyTags: boolean;
 }
 
-/** The datacenters that a query tries if it finds no instance in its own. */
+/** The datacenters that a query tries if it finds no instance in the local datacenter. */
 export interface QueryFailover {
 	/** Number of the nearest datacenters to try first. */
 	readonly nearestN: number;
 	/** Datacenters to try next, in order. */
 	readonly datacenters: readonly string[] | null;
-	/** Targets to try in order, instead of the two fields above. Peers are stored, but not queried. */
+	/**
+	 * Targets to try in order, instead of the two fields above. A target that is a peer cluster is stored, but never
+	 * queried.
+	 */
 	readonly targets: readonly { readonly datacenter: string; readonly peer: string }[] | null;
 }
 
@@ -238,7 +247,10 @@ export interface QueryService {
 	 */
 	readonly onlyPassing: boolean;
 	readonly ignoreCheckIds: readonly string[] | null;
-	/** Name of a node, `_agent`, `_ip`, or empty for random order. */
+	/**
+	 * Sorts the results by distance from a node: a node name, `_agent` (the agent that received the request) or `_ip`
+	 * (the node with the client's address). Empty for random order.
+	 */
 	readonly near: string;
 	/** Tags that an instance must have, ignoring case. A leading `!` means that the instance must not have the tag. */
 	readonly tags: readonly string[] | null;
@@ -265,7 +277,10 @@ export interface PreparedQueryContent {
 
 export interface PreparedQueryRecord extends PreparedQueryContent, Indexed {}
 
-/** A Vivaldi coordinate. All numbers are in seconds. */
+/**
+ * A node's network coordinate (Vivaldi algorithm), which is used to estimate round-trip times. All numbers are in
+ * seconds.
+ */
 export interface Coordinate {
 	readonly vec: readonly number[];
 	readonly error: number;
@@ -308,8 +323,8 @@ export interface LostServer {
 }
 
 /**
- * The lost servers. They are stored with the autopilot settings, because older versions accept additional fields there.
- * A write that omits the list leaves it unchanged.
+ * The failed servers that autopilot has removed. The list is stored in the record with the autopilot settings, because
+ * older versions tolerate additional fields there. A write that omits the list leaves it unchanged.
  */
 export interface WithLostServers {
 	readonly lostServers?: readonly LostServer[];
@@ -332,7 +347,7 @@ export interface CatalogUsage {
 	/** Number of distinct service names. */
 	readonly services: number;
 	readonly instances: number;
-	/** Number of mesh instances for each kind, and for `connect-native`. */
+	/** Number of service mesh instances for each service kind (such as `connect-proxy`), and for `connect-native`. */
 	readonly meshInstances: Readonly<Record<string, number>>;
 	/** Number of instances, excluding mesh instances and the servers' own service. */
 	readonly ordinaryInstances: number;
@@ -359,7 +374,7 @@ export interface WriteOrigin {
 	readonly timeMs: number;
 	/** Description of the token, or another name. Empty if unknown. */
 	readonly author: string;
-	/** The author's reason. Absent if none was given. */
+	/** The reason that the author gave for the write, if any. */
 	readonly note?: string;
 }
 
@@ -375,15 +390,15 @@ export interface KvRevision {
 	readonly author: string;
 	readonly note?: string;
 	/**
-	 * The index of the write that replaced this state. Set only if that write is also what added this state to the
-	 * history.
+	 * The index of the write that replaced this state. Set only on a state that was added to the history retroactively:
+	 * when a key without revisions changes, its previous state is stored along with the new one.
 	 */
 	readonly replacedAt?: number;
 }
 
 /**
- * One operation of a transaction. `verb` is passed on as given: an unknown verb is reported as an error of this
- * operation when it is executed, not when the request is parsed.
+ * One operation of a transaction. `verb` is not validated when the request is parsed, so it can be any string. An
+ * unknown verb is reported as an error of this operation when it is executed.
  */
 export type TxnOperation =
 	| {
@@ -412,7 +427,7 @@ export type TxnOperation =
 	  }
 	| { readonly kind: "session"; readonly verb: string; readonly id: string };
 
-/** The result of one operation. Deletes have none. */
+/** The result of one operation. Deletes produce no result. */
 export type TxnResult =
 	/** `withValue` is true for reads. The results of writes and conditions omit the value. */
 	| { readonly kind: "kv"; readonly record: KvRecord; readonly withValue: boolean }
@@ -453,7 +468,10 @@ export type TaggedService = readonly [service: string, tags: readonly string[]];
  * changed.
  */
 export interface QueryResult<Value> {
-	/** At least 1. */
+	/**
+	 * The log index of the last change that may have affected the result. Blocking queries wait for it to advance. It is
+	 * at least 1.
+	 */
 	readonly index: number;
 	readonly value: Value;
 }

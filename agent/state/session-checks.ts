@@ -1,7 +1,7 @@
 import type { CatalogTables } from "./catalog/tables.ts";
 import type { CheckRecord, SessionRecord } from "./records.ts";
 
-/** Returns whether a check tracks a session. `SessionName` in its definition is the name of that session. */
+/** Returns whether a check reports the state of a session. Its definition names that session in `SessionName`. */
 export function isSessionCheck({ type }: CheckRecord): boolean {
 	return type === "session";
 }
@@ -13,6 +13,7 @@ export function setSessionChecks(
 	{ id, name, node }: SessionRecord,
 	isAlive: boolean,
 ): void {
+	// Checks refer to sessions by name, so no check can track a session that has no name.
 	if (name === "") return;
 
 	const status = isAlive ? "passing" : "critical";

@@ -7,15 +7,18 @@ import type { QueryResult, SessionContent, SessionRecord } from "./records.ts";
 import type { WatchSet } from "./watch-set.ts";
 import type { Watches } from "./watches.ts";
 
-/** Stores sessions, which can hold locks. `onEnd` releases or deletes the keys of a session that ends. */
+/**
+ * Stores sessions, which can hold locks on keys. The constructor's `onEnd` callback is called for each session that
+ * ends, so that the KV table can release or delete its keys.
+ */
 export class SessionTable {
 	readonly #onEnd: (index: number, session: SessionRecord) => void;
 	readonly #table: ListedTable<SessionRecord>;
 
-	// Derived from the records.
-	/** Session IDs, keyed by node, session. */
+	// Secondary indexes, derived from the records.
+	/** Session IDs, keyed by node name and then by session ID. */
 	readonly #idsByNode: OrderedMap<string>;
-	/** Session IDs, keyed by node, check, session. */
+	/** Session IDs, keyed by node name, then check ID, then session ID. */
 	readonly #idsByCheck: OrderedMap<string>;
 
 	constructor(watches: Watches, journal: Journal, onEnd: (index: number, session: SessionRecord) => void) {
@@ -87,17 +90,15 @@ export class SessionTable {
 		this.#table.loadIndex(index);
 	}
 
-	/** Returns the session's entries in the derived indexes, as pairs of map and key. */
+	/** Returns the session's entries in the secondary indexes, as pairs of map and key. */
 	#indexEntries(session: SessionRecord): [OrderedMap<string>, string][] {
 		const { id } = session;
-		const name = foldCase(session.node);
-		return [
-			[this.#idsByNode, compositeKey(name, id)],
-			...checksOfSession(session).map((check): [OrderedMap<string>, string] => [
-				this.#idsByCheck,
-				compositeKey(name, foldCase(check), id),
-			]),
-		];
+		const node = foldCase(session.node);
+		const checkEntries = checksOfSession(session).map((check): [OrderedMap<string>, string] => [
+			this.#idsByCheck,
+			compositeKey(node, foldCase(check), id),
+		]);
+		return [[this.#idsByNode, compositeKey(node, id)], ...checkEntries];
 	}
 }
 

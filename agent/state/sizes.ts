@@ -13,11 +13,12 @@ export function textBytes(text: string): number {
 }
 
 /**
- * Returns the size of a key with its value. Values larger than 256 bytes have their own buffer
- * (`agent/fsm/small-values.ts`).
+ * Returns the size of a key with its value. Values larger than 256 bytes have more overhead, because they need their
+ * own buffer, whereas smaller ones share one (`agent/fsm/small-values.ts`).
  */
 export function keyBytes({ key, value }: Pick<KvRecord, "key" | "value">): number {
-	return (value.length > 256 ? 500 : 280) + textBytes(key) + value.length;
+	const overheadBytes = value.length > 256 ? 500 : 280;
+	return overheadBytes + textBytes(key) + value.length;
 }
 
 /** Returns the size of a record that consists of JSON values, including its entries in the table's indexes. */
@@ -42,6 +43,7 @@ function namesBytes(...names: readonly string[]): number {
 	return names.some((name) => wideCharacter.test(name)) ? 2 * length : length;
 }
 
+/** Returns the size of a JSON value: 24 bytes of overhead per string, 40 per object or array, and 8 per member. */
 function valueBytes(value: unknown): number {
 	if (typeof value === "string") return value === "" ? 0 : 24 + textBytes(value);
 	if (typeof value !== "object" || value === null) return 0;

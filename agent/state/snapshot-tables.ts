@@ -8,6 +8,7 @@ import type { Tables } from "./tables.ts";
 
 /** Loads the records of a snapshot into empty tables, and calls `onLoaded` when they are complete. */
 export function restoreInto(tables: Tables, onLoaded: () => void): StateRestore {
+	// Tombstones and history rules are collected first, and then loaded together in `finish`.
 	const tombstones: Tombstone[] = [];
 	const rules: KvHistoryRule[] = [];
 	let indexes: StateIndexes | undefined;
@@ -97,12 +98,15 @@ function loadRecord(
 function withSharedValue(revision: KvRevision, kv: KvTable): KvRevision {
 	const value = kv.get(revision.key, undefined).value?.value;
 	if (value === undefined || revision.value === undefined || !sameBytes(value, revision.value)) return revision;
-	// V8 gives each frozen copy made with a spread its own hidden class, which costs memory and slows down the next
-	// snapshot.
+	// Use `Object.assign` instead of a spread. V8 gives each frozen copy made with a spread its own hidden class, which
+	// costs memory and slows down the next snapshot.
 	return Object.assign({}, revision, { value });
 }
 
-/** Copies the tables now, and yields the records as the consumer asks for them. */
+/**
+ * Returns the records for a snapshot. The tables are copied immediately, so later writes do not affect the result, but
+ * the records are produced lazily.
+ */
 export function snapshotRecords(tables: Tables): Iterable<SnapshotRecord> {
 	const catalog = tables.catalog.snapshot();
 	const kv = tables.kv.snapshot();

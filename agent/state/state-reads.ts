@@ -35,12 +35,16 @@ import type { Watches } from "./watches.ts";
 /**
  * The read methods of the `StateStore`.
  *
- * They return `{ index, value }`. `value` is deeply frozen. It remains the same object as long as nothing relevant has
- * changed and the result is still cached, so callers can keep derived data in a WeakMap. A `WatchSet` records what the
- * result depends on. The rules for indexes are in test/conformance/http/README.md, "Indexes". Names of nodes, services
- * and checks are case-insensitive, and results are in byte order.
+ * Most of them return `{ index, value }`. `index` is the log index that blocking queries compare, and each method's
+ * comment says which index it uses (see also test/conformance/http/README.md, "Indexes"). `value` is deeply frozen. It
+ * remains the same object as long as nothing relevant has changed and the result is still cached, so callers can keep
+ * derived data in a WeakMap.
  *
- * Reads that can take long return `Steps`. Their result is at least as recent as their first step.
+ * If the caller passes a `WatchSet`, the method records in it what the result depends on, so that the caller can wait
+ * for a change. Names of nodes, services and checks are case-insensitive, and results are in byte order.
+ *
+ * Reads that can take a long time return `Steps`, a generator that pauses regularly. Their result includes at least all
+ * writes that were applied before their first step.
  */
 export abstract class StateReads {
 	protected abstract readonly watches: Watches;
@@ -87,14 +91,18 @@ export abstract class StateReads {
 		return this.tables.reads.allServices(watchSet);
 	}
 
+	/**
+	 * Returns the services that have changed since the index `since`, or all services if the changes cannot be
+	 * determined. Uses the catalog's index.
+	 */
 	serviceChanges(since: number, watchSet?: WatchSet): Steps<QueryResult<ServiceChanges>> {
 		return this.tables.reads.serviceChanges(since, watchSet);
 	}
 
 	/**
-	 * Returns the checks of a service's instances, and the node checks that have the service's name, ordered by node,
-	 * then check ID. The index follows the rules of `serviceInstances`, and also advances when any such node check
-	 * changes.
+	 * Returns the checks of a service's instances, and the node checks whose `serviceName` is this service, ordered by
+	 * node, then check ID. The index follows the rules of `serviceInstances`, and also advances when any node check with
+	 * a `serviceName` changes.
 	 */
 	serviceChecks(name: string, watchSet?: WatchSet, meta?: StringMap): QueryResult<readonly CheckRecord[]> {
 		return this.tables.reads.serviceChecks(name, watchSet, meta);
@@ -136,16 +144,16 @@ export abstract class StateReads {
 	}
 
 	/**
-	 * Returns the instances at an IP address. An instance without an address has its node's address. Uses the catalog's
-	 * index.
+	 * Returns the instances at an IP address. For an instance without an address, the address of its node is used. Uses
+	 * the catalog's index.
 	 */
 	instancesByAddress(address: string, watchSet?: WatchSet): QueryResult<readonly InstanceRecord[]> {
 		return this.tables.reads.instancesByAddress(address, watchSet);
 	}
 
 	/**
-	 * Returns the record of a key with its index. A missing key reports the table's index, but its waiters wake only when
-	 * the key is created.
+	 * Returns the record of a key with its index. For a missing key, the result has the table's index, but blocking
+	 * queries wake only when that key is created.
 	 */
 	kvGet(key: string, watchSet?: WatchSet): QueryResult<KvRecord | undefined> {
 		return this.tables.kv.get(key, watchSet);
@@ -234,6 +242,7 @@ export abstract class StateReads {
 		return catalogUsage(this.tables.catalog);
 	}
 
+	/** Returns the datacenter's CA, or undefined if it has not been initialized yet. */
 	authority(watchSet?: WatchSet): QueryResult<CaRecord | undefined> {
 		watchSet?.addTable(this.watches, "authority");
 		return this.tables.authority.get();
@@ -244,7 +253,10 @@ export abstract class StateReads {
 		return this.tables.acl;
 	}
 
-	/** Returns the latest changes, newest first. Uses the index of the newest one. */
+	/**
+	 * Returns the latest changes that match the query and that `mayRead` allows, newest first. Uses the index of the
+	 * newest one.
+	 */
 	timeline(
 		query: TimelineQuery,
 		watchSet?: WatchSet,
@@ -255,8 +267,8 @@ export abstract class StateReads {
 		const { timeline, catalog, history } = this.tables;
 		const value = timeline.read(query, {
 			mayRead,
-			hosts: (node) => catalog.hasInstance(query.service ?? "", node),
-			complete: (change) => withKeyValues(change, history),
+			hostsService: (node) => catalog.hasInstance(query.service ?? "", node),
+			addDetails: (change) => withKeyValues(change, history),
 		});
 		return { index: value.changes[0]?.index ?? 1, value };
 	}
@@ -275,7 +287,9 @@ export abstract class StateReads {
 		return this.tables.timeline.leader;
 	}
 
-	/** Returns numbers for metrics and limits. */
+	/**
+	 * Returns the number of keys, and the number of records, tables and prefixes that blocking queries are waiting on.
+	 */
 	counts(): { readonly kv: number; readonly watchedTopics: number } {
 		return { kv: this.tables.kv.size, watchedTopics: this.watches.size };
 	}

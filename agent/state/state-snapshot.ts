@@ -24,8 +24,9 @@ export interface StateIndexes {
 	readonly queries: number;
 	readonly coordinates: number;
 	/**
-	 * One part of the timeline. Each part is stored in its own record, which repeats the indexes. This is because disco
-	 * 0.1.0 would reject a new type of record, whereas it reads the indexes from the last record and ignores the parts.
+	 * One part of the timeline (the log of recent changes). Each part is stored in an additional `indexes` record, which
+	 * repeats the indexes, because disco 0.1.0 would reject a new kind of record. That version takes the indexes from the
+	 * last such record and ignores this field.
 	 */
 	readonly timeline?: TimelineSnapshot;
 }
@@ -52,7 +53,7 @@ export interface StateSnapshot {
 	readonly records: Iterable<SnapshotRecord>;
 }
 
-/** Restores a snapshot. The caller can add the records in slices; the store changes only at `finish`. */
+/** Restores a snapshot. The caller can pause between records, because the store does not change until `finish`. */
 export interface StateRestore {
 	add(record: SnapshotRecord): void;
 	/** Replaces the store's content and wakes every waiter. */

@@ -45,7 +45,10 @@ const growthStepBytes = 512 * 1024;
  *
  * This class has the write methods, and inherits the read methods from `StateReads`. Only `agent/fsm` calls the write
  * methods. They take the log index, which never decreases. Writing content that is already stored neither advances an
- * index nor wakes a waiter. A write that fails changes nothing.
+ * index nor wakes a blocking query. A write that fails changes nothing.
+ *
+ * A large recursive KV delete is visible immediately, but leaves three tasks that run in short slices so that they do
+ * not block the event loop: adding tombstones, recording the history, and subtracting the keys from `sizeBytes`.
  */
 export class StateStore extends StateReads {
 	protected readonly watches: Watches;
@@ -56,13 +59,15 @@ export class StateStore extends StateReads {
 	protected tables: Tables;
 	/** Resolves once the history has recorded all keys of a large recursive delete. */
 	#catchingUp: Promise<void> | undefined;
+	/** Resolves once `sizeBytes` no longer includes the keys of a large recursive delete. */
 	#uncounting: Promise<void> | undefined;
 	/** The size at which observers are next notified of growth. */
 	#nextGrowthBytes = growthStepBytes;
 
 	/**
-	 * `wakeSlices` runs a function soon, but not immediately, so that waiters are woken in slices after the write has
-	 * returned. `hashSecret` returns the SHA-256 of a token's secret; tests may pass any collision-free function.
+	 * `wakeSlices` schedules a function to run soon, but not immediately, so that blocking queries are woken in batches
+	 * after the write has returned. `hashSecret` returns the SHA-256 of a token's secret; tests may pass any
+	 * collision-free function.
 	 */
 	constructor(options: { readonly wakeSlices: SliceScheduler; readonly hashSecret: HashSecret }) {
 		super();
@@ -71,7 +76,7 @@ export class StateStore extends StateReads {
 		this.tables = this.#newTables();
 	}
 
-	/** Adds an observer, which is notified about sessions after each successful write. */
+	/** Adds an observer, which is notified about sessions, enrollment changes, restores and memory growth. */
 	observe(observer: StateObserver): void {
 		this.#observers.push(observer);
 	}
@@ -103,7 +108,10 @@ export class StateStore extends StateReads {
 		return { revisions: this.tables.history.count, tombstones: this.tables.kv.tombstones.count };
 	}
 
-	/** Looks up single catalog records. Like the next two methods, it involves neither indexes nor watches. */
+	/**
+	 * Looks up single catalog records. Like `storedKey` and `storedQuery`, it returns plain records, without an index or
+	 * a watch.
+	 */
 	get catalogRecords(): Pick<CatalogTables, "node" | "service" | "check"> {
 		return this.tables.catalog;
 	}
@@ -156,9 +164,9 @@ export class StateStore extends StateReads {
 	}
 
 	/**
-	 * Finishes the last write in slices if it was a large recursive delete. Its result can already be read, but the next
-	 * write has to wait, because it would otherwise do all the remaining work without a pause. Returns undefined if the
-	 * next write does not need to wait.
+	 * If the last write was a large recursive delete, does its remaining work in slices and returns a promise for the end
+	 * of that work. Reads can go ahead, but the next write should wait, because it would otherwise do all the remaining
+	 * work in one blocking step. Returns undefined if the next write does not need to wait.
 	 */
 	completeWrite(): Promise<void> | undefined {
 		const { kv, history } = this.tables;
@@ -166,9 +174,9 @@ export class StateStore extends StateReads {
 	}
 
 	/**
-	 * Returns a promise that resolves once the history has recorded all deleted keys, or undefined if it already has.
-	 * Snapshots and `kvRevisionsAt` should wait for it, because they would otherwise do all the remaining work without a
-	 * pause.
+	 * Returns a promise that resolves once the history has recorded all keys of a large recursive delete, or undefined if
+	 * nothing is pending. Callers of `snapshot` and `kvRevisionsAt` should wait for it, because these methods would
+	 * otherwise do all the remaining work in one blocking step.
 	 */
 	settled(): Promise<void> | undefined {
 		return this.#catchingUp ?? this.completeWrite();
@@ -185,7 +193,7 @@ export class StateStore extends StateReads {
 	async #catchUp(): Promise<void> {
 		while (!this.tables.history.isComplete) {
 			await this.watches.pause();
-			// The next write waits for the tombstones, but not for the history.
+			// Let the tombstones go first, because the next write waits for them, but usually not for the history.
 			if (!this.tables.kv.hasPendingTombstones) this.tables.history.catchUp(revisionsPerSlice);
 		}
 		this.#catchingUp = undefined;
@@ -207,7 +215,10 @@ export class StateStore extends StateReads {
 		kv.tombstones.keepNewest(tombstones);
 	}
 
-	/** Notifies the observers if the state has grown by another step. Called after each command. */
+	/**
+	 * Notifies the observers if the state has grown by `growthStepBytes` since the last notification. Called after each
+	 * command, and during a restore with the tables that are being filled.
+	 */
 	noteGrowth(tables = this.tables): void {
 		// During a restore, the new tables need memory in addition to the current ones.
 		const restoringBytes = tables === this.tables ? 0 : sizeOfTables(tables) + sizeOfHistory(tables);
@@ -215,6 +226,7 @@ export class StateStore extends StateReads {
 
 		const hasGrown = bytes >= this.#nextGrowthBytes;
 		const hasShrunk = bytes + growthStepBytes < this.#nextGrowthBytes;
+		// Also move the threshold down after the state has shrunk, so that renewed growth is reported.
 		if (hasGrown || hasShrunk) this.#nextGrowthBytes = bytes + growthStepBytes;
 		if (hasGrown) for (const observer of this.#observers) observer.grew?.();
 	}
@@ -237,8 +249,9 @@ export class StateStore extends StateReads {
 			const record = sessions.get(session.id, undefined).value;
 			if (record === undefined) return undefined;
 
-			timeline.add(sessionChange(record, true));
-			setSessionChecks(catalog, index, record, true);
+			const isAlive = true;
+			timeline.add(sessionChange(record, isAlive));
+			setSessionChecks(catalog, index, record, isAlive);
 			return record;
 		});
 
@@ -283,8 +296,8 @@ export class StateStore extends StateReads {
 	}
 
 	/**
-	 * Replaces the autopilot settings. If `expected` is given and differs from the record's `modifyIndex` (0: no record
-	 * exists), it changes nothing and returns false.
+	 * Replaces the autopilot settings. If `expectedIndex` is set and differs from the record's `modifyIndex` (0: no
+	 * record exists), it changes nothing and returns false.
 	 */
 	autopilotSet(index: number, content: AutopilotContent & WithLostServers, expected?: number): boolean {
 		return this.tables.autopilot.set(index, content, expected);
@@ -304,8 +317,8 @@ export class StateStore extends StateReads {
 	}
 
 	/**
-	 * Applies all changes, or none of them. Returns false if the condition of a change is not met, and passes on the
-	 * errors of `AclTables`.
+	 * Applies all changes, or none of them. Returns false if the condition of a change is not met. Errors thrown by
+	 * `AclTables` propagate to the caller.
 	 */
 	aclChange(index: number, changes: readonly AclChange[]): boolean {
 		return this.#transaction(
@@ -335,7 +348,7 @@ export class StateStore extends StateReads {
 
 	/**
 	 * Starts replacing the whole state with the records of a snapshot. Until `finish`, the store serves reads from the
-	 * old state. With `kept`, the current enrollment is preserved.
+	 * old state. If `keptEnrollment` is set, the current agents, join tokens and CAs are preserved.
 	 */
 	restore(kept?: KeptEnrollment): StateRestore {
 		const tables = this.#newTables();
@@ -355,8 +368,8 @@ export class StateStore extends StateReads {
 	}
 
 	/**
-	 * Runs a write that consists of several changes, and undoes all of them if it throws or if `succeeded` rejects its
-	 * outcome.
+	 * Runs a write that consists of several changes, and undoes all of them if it throws or if `succeeded` returns false
+	 * for its outcome.
 	 */
 	#transaction<Outcome>(
 		run: () => Outcome,
@@ -364,6 +377,7 @@ export class StateStore extends StateReads {
 		{ index, origin }: { readonly index: number; readonly origin: WriteOrigin | undefined },
 	): Outcome {
 		const { journal, timeline, history, kv } = this.tables;
+		// A write needs all tombstones of an earlier recursive delete to be in place.
 		kv.addPendingTombstones();
 		journal.begin();
 		timeline.begin(index, origin);
@@ -391,6 +405,7 @@ export class StateStore extends StateReads {
 	/** Runs a write, and adds its changes to the timeline if it succeeds. */
 	#runWrite<Result>(index: number, origin: WriteOrigin | undefined, write: () => Result): Result {
 		const { timeline, kv } = this.tables;
+		// A write needs all tombstones of an earlier recursive delete to be in place.
 		kv.addPendingTombstones();
 		timeline.begin(index, origin);
 
@@ -417,8 +432,8 @@ export class StateStore extends StateReads {
 }
 
 /**
- * Is notified when sessions start and end, so that it can maintain data that is not part of the state: TTLs and
- * lock-delays. The methods are called during the write, and must not write to the store themselves.
+ * Receives events from the store, in order to maintain data that is not part of the replicated state, such as session
+ * TTLs and lock-delays. The methods are called during the write, and must not write to the store themselves.
  */
 export interface StateObserver {
 	readonly sessionCreated?: (session: SessionRecord) => void;
@@ -442,7 +457,7 @@ function requireHealthyChecks({ catalog }: Tables, session: SessionContent): voi
 	for (const checkId of checksOfSession(session)) {
 		const check = catalog.check(node, checkId);
 		if (check === undefined) throw new DiscoError("SESSION_INVALID", `Missing check '${checkId}' registration`);
-		// A check that tracks a session passes as soon as the session exists.
+		// A check that tracks a session may still be critical, because it starts passing only once the session exists.
 		if (check.status === "critical" && !isSessionCheck(check))
 			throw new DiscoError("SESSION_INVALID", `Check '${checkId}' is in critical state`);
 	}

@@ -38,8 +38,8 @@ export interface Tables {
 }
 
 /**
- * Returns the estimated memory used by the records that clients write (`sizes.ts`). The other tables have fixed limits,
- * or one entry per node.
+ * Returns the estimated memory used by the records that clients write (see `sizes.ts`). The other tables are not
+ * counted, because they have fixed limits or only one entry per node.
  */
 export function sizeOfTables({ kv, catalog, sessions, queries, acl }: Tables): number {
 	return kv.sizeBytes + catalog.sizeBytes + sessions.sizeBytes + queries.sizeBytes + acl.sizeBytes;
@@ -67,10 +67,12 @@ export function newTables(watches: Watches, hashSecret: HashSecret, onSessionEnd
 	const coordinates = new CoordinateTable(watches, journal);
 
 	const sessions: SessionTable = new SessionTable(watches, journal, (index, session) => {
-		timeline.add(sessionChange(session, false));
+		const isAlive = false;
+		timeline.add(sessionChange(session, isAlive));
 		queries.sessionEnded(index, session.id);
-		onSessionEnd({ session, keys: kv.sessionEnded(index, session.id, session.behavior) });
-		setSessionChecks(catalog, index, session, false);
+		const lockedKeys = kv.sessionEnded(index, session.id, session.behavior);
+		onSessionEnd({ session, keys: lockedKeys });
+		setSessionChecks(catalog, index, session, isAlive);
 	});
 
 	const catalog: CatalogTables = new CatalogTables(

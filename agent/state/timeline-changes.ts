@@ -5,13 +5,17 @@ import type { Change } from "./timeline.ts";
 /** Maximum length of the check output that an entry keeps. */
 const outputLengthMax = 200;
 
-/** Returns the timeline entry for a check, or undefined if its status is unchanged. */
+/**
+ * Returns the timeline entry for a check, or undefined if its status is unchanged. Here and in the functions below,
+ * `before` is undefined if the record was created, and `after` is undefined if it was removed. Entries omit the fields
+ * that do not apply.
+ */
 export function checkChange(before: CheckRecord | undefined, after: CheckRecord | undefined): Change | undefined {
 	const check = after ?? before;
 	if (check === undefined || before?.status === after?.status) return undefined;
 
 	const { node, checkId, name, serviceId, serviceName, output, notes } = check;
-	// A maintenance check has its reason in the notes.
+	// For a maintenance check, show the reason for the maintenance, which is stored in the notes.
 	const text = firstLine(isMaintenanceCheck(checkId) ? notes : output);
 	return {
 		kind: "check",
@@ -51,12 +55,14 @@ export function nodeChange(before: NodeRecord | undefined, after: NodeRecord | u
 	};
 }
 
+/** Returns the timeline entry for a session that was created (`isNew`) or that ended. */
 export function sessionChange({ id, node, name }: SessionRecord, isNew: boolean): Change {
 	return { kind: "session", session: id, node, ...(isNew ? { after: name } : { before: name }) };
 }
 
 /**
- * Returns the timeline entry for a lock. `before` or `after` is undefined if no session holds the key at that point.
+ * Returns the timeline entry for a lock. `before` and `after` are the IDs of the sessions that held the key before and
+ * after the write, or undefined if it was not locked.
  */
 export function lockChange(key: string, before: string | undefined, after: string | undefined): Change {
 	const session = after ?? before;
@@ -69,15 +75,18 @@ export function lockChange(key: string, before: string | undefined, after: strin
 	};
 }
 
+/** Returns an instance's location followed by its tags, for example `10.0.0.1:80 blue v2`. */
 function describeService({ address, port, socketPath, tags }: ServiceRecord): string {
 	const host = address.includes(":") ? `[${address}]` : address;
-	const location = socketPath ?? (port === 0 ? address : `${host}:${port}`);
+	const endpoint = port === 0 ? address : `${host}:${port}`;
+	const location = socketPath ?? endpoint;
 	return [location, ...(tags ?? [])].join(" ").trim();
 }
 
 function firstLine(text: string): string {
 	const end = text.trimStart().indexOf("\n");
 	const line = end < 0 ? text.trim() : text.trimStart().slice(0, end).trim();
-	// A slice keeps its whole source string in memory, so slice a newly built string instead of the original.
+	// In V8, a slice keeps its whole source string in memory. Prepending a space and slicing it off again forces a copy,
+	// so that the timeline does not retain the check's full output.
 	return ` ${line.slice(0, outputLengthMax)}`.slice(1);
 }

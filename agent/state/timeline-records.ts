@@ -5,7 +5,7 @@ export interface ChangeRecord {
 	readonly index: number;
 	/** Position among the changes of the same write. */
 	readonly order: number;
-	/** Milliseconds since the Unix epoch, like `firstMs`. */
+	/** The time of the change, in milliseconds since the Unix epoch. */
 	readonly timeMs: number;
 	readonly kind: TimelineKind;
 	readonly node?: string;
@@ -15,23 +15,26 @@ export interface ChangeRecord {
 	readonly checkName?: string;
 	readonly key?: string;
 	readonly session?: string;
-	/** Null if the object existed, but its value is unknown. */
+	/** The value before the change. Absent if the object was created, and null if it existed but its value is unknown. */
 	readonly before?: string | null | undefined;
+	/** The value after the change. Absent if the object was removed, and null if it exists but its value is unknown. */
 	readonly after?: string | null | undefined;
 	readonly output?: string;
 	readonly author?: string;
 	readonly note?: string;
+	/** Set if the entry summarizes several changes (to a flapping object, or to many keys in one write): their number. */
 	readonly changes?: number;
+	/** Set if the entry summarizes the changes to a flapping object: the time of the first one. */
 	readonly firstMs?: number;
 }
 
-/** A change that has not been added to the timeline yet. */
+/** A mutable `ChangeRecord`, used while a change is being prepared for the timeline. */
 export type NewChange = { -readonly [Field in keyof ChangeRecord]: ChangeRecord[Field] };
 
 /** Filters the timeline. An absent field matches everything. Names are case-insensitive. */
 export interface TimelineQuery {
 	readonly sinceMs?: number;
-	/** Includes the checks of the nodes on which the service has instances. */
+	/** Selects the changes to a service, including changes to the nodes on which it has instances and to their checks. */
 	readonly service?: string;
 	readonly node?: string;
 	/** A key, or a prefix. */
@@ -40,17 +43,20 @@ export interface TimelineQuery {
 	readonly kinds?: readonly string[];
 	/** Words that must all occur in the names, the output, the author or the note. */
 	readonly search?: string;
-	/** Selects only changes before this one. */
+	/** Selects only changes that are older than the one at this position. Used for pagination. */
 	readonly before?: { readonly index: number; readonly order: number };
 	readonly limit: number;
 }
 
+/** One page of the timeline. */
 export interface TimelineRecord {
 	/** The timeline has no changes from before this time. Undefined if no change has been recorded yet. */
 	readonly sinceMs: number | undefined;
 	/** Newest first. */
 	readonly changes: readonly ChangeRecord[];
-	/** The last change on this page, as `index.order`. Set only if older changes also match. */
+	/**
+	 * The cursor for the next page: the last change on this page, as `index.order`. Set only if older changes also match.
+	 */
 	readonly next?: string | undefined;
 }
 
@@ -58,7 +64,7 @@ export interface TimelineRecord {
 export interface TimelineSnapshot {
 	readonly sinceMs?: number;
 	readonly changes?: readonly ChangeRecord[];
-	/** The leader as of the last leader change. */
+	/** The name of the most recently recorded leader. */
 	readonly leader?: string;
 	/** Each service and node with the time of its last change. */
 	readonly lastChanged?: readonly (readonly [string, number])[];

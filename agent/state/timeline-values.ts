@@ -8,8 +8,9 @@ const valueBytesMax = 1024;
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /**
- * Adds the old and new values to a key's change, if they are in the history and are short texts. Other changes are
- * returned as they are.
+ * Fills in the old and new values of a change to a key. The timeline does not store values (it has null instead), so
+ * they are looked up in the key's history. A value stays null if it is not in the history, is too long, or is not valid
+ * UTF-8. Other kinds of changes are returned as they are.
  */
 export function withKeyValues(change: ChangeRecord, history: KvHistory): ChangeRecord {
 	const { kind, key, index, before, after } = change;
@@ -19,11 +20,11 @@ export function withKeyValues(change: ChangeRecord, history: KvHistory): ChangeR
 	const at = revisions.findIndex((revision) => revision.index === index);
 	if (at < 0) return change;
 
-	return {
-		...change,
-		...(before === null && change.firstMs === undefined ? { before: decodeShortText(revisions[at - 1]) } : {}),
-		...(after === null ? { after: decodeShortText(revisions[at]) } : {}),
-	};
+	// If the entry summarizes several changes, the previous revision is not the value from before all of them.
+	const isSummary = change.firstMs !== undefined;
+	const oldValue = before === null && !isSummary ? { before: decodeShortText(revisions[at - 1]) } : {};
+	const newValue = after === null ? { after: decodeShortText(revisions[at]) } : {};
+	return { ...change, ...oldValue, ...newValue };
 }
 
 function decodeShortText(revision: KvRevision | undefined): string | null {

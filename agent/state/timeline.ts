@@ -9,8 +9,8 @@ const timelineBytesMax = 8 * 1024 * 1024;
 export const timelineAgeMaxMs = 24 * 3600_000;
 
 /**
- * If an object changes more often than this within `flappingMs`, its changes are merged into a single entry until it
- * has been quiet for that long.
+ * If an object has more than `flappingChangesMax` changes within `flappingMs`, it is flapping. Its changes are then
+ * merged into a single entry until it has not changed for `flappingMs`.
  */
 const flappingChangesMax = 20;
 const flappingMs = 5 * 60_000;
@@ -39,21 +39,26 @@ interface ReadDependencies {
 	/** Returns whether the caller is allowed to see a change. */
 	readonly mayRead: (change: ChangeRecord) => boolean;
 	/** Returns whether a node has an instance of the queried service. */
-	readonly hosts: (node: string) => boolean;
+	readonly hostsService: (node: string) => boolean;
 	/** Adds details that come from other tables. */
-	readonly complete: (change: ChangeRecord) => ChangeRecord;
+	readonly addDetails: (change: ChangeRecord) => ChangeRecord;
 }
 
 /**
- * Keeps the latest changes, with their time and author. All servers have the same timeline, because it depends only on
- * the commands. Changes without a time are left out; log entries from version 0.1.0 have no time.
+ * Keeps the latest changes to the state, with their time and author. All servers have the same timeline, because it is
+ * derived only from the commands in the Raft log. Commands without a time, such as those written by version 0.1.0, are
+ * left out.
  *
  * A write starts with `begin`. Tables then call `add` for each change. Finally, `end` stores the changes, or drops them
  * if the write failed.
  */
 export class Timeline {
-	/** The entries, oldest first, with gaps. The entry at position p is `#entries[p - #dropped]`. */
+	/**
+	 * The entries, oldest first. A removed entry leaves a gap (undefined). Each entry has a position that never changes:
+	 * the entry at position p is `#entries[p - #dropped]`.
+	 */
 	#entries: (Entry | undefined)[] = [];
+	/** The last result for each query object, and the position up to which that result is known to be current. */
 	readonly #results = new WeakMap<TimelineQuery, { end: number; readonly result: TimelineRecord }>();
 	/** Number of positions that were removed from the beginning of the array. */
 	#dropped = 0;
@@ -61,6 +66,7 @@ export class Timeline {
 	#first = 0;
 	#size = 0;
 	#sizeBytes = 0;
+	/** The timeline is complete from this time on. Undefined until the first change. */
 	#sinceMs: number | undefined;
 	/** Position of the latest change to each object. */
 	readonly #latest = new Map<string, number>();
@@ -72,6 +78,7 @@ export class Timeline {
 
 	#leader = "";
 
+	// The state of the current write.
 	#index = 0;
 	#origin: WriteOrigin | undefined;
 	#pending: Change[] = [];
@@ -91,7 +98,8 @@ export class Timeline {
 	/** Records the new leader as a change of the current write. */
 	leaderChanged(node: string): void {
 		if (node === this.#leader) return;
-		this.add({ kind: "leader", node, ...(this.#leader === "" ? {} : { before: this.#leader }), after: node });
+		const previousLeader = this.#leader === "" ? {} : { before: this.#leader };
+		this.add({ kind: "leader", node, ...previousLeader, after: node });
 		this.#leader = node;
 	}
 
@@ -115,7 +123,7 @@ export class Timeline {
 		if (change !== undefined && this.#origin !== undefined) this.#pending.push(change);
 	}
 
-	/** Adds the deletion of many keys. `ends` holds the first and last key in byte order. */
+	/** Adds the deletion of many keys as a single change. `firstAndLastKey` determines their common directory. */
 	addDeleted(ends: readonly [string, string], count: number): void {
 		const changes = ends.map((key): Change => ({ kind: "key", key, before: null }));
 		this.add({ ...dirChange(changes), changes: count });
@@ -167,7 +175,7 @@ export class Timeline {
 			return cached.result;
 		}
 
-		const result = this.#select(query, matches, deps.complete);
+		const result = this.#select(query, matches, deps.addDetails);
 		this.#results.set(query, { end, result });
 		return result;
 	}
@@ -184,20 +192,24 @@ export class Timeline {
 	#select(
 		{ before, limit }: TimelineQuery,
 		matches: (record: ChangeRecord) => boolean,
-		complete: ReadDependencies["complete"],
+		addDetails: ReadDependencies["addDetails"],
 	): TimelineRecord {
 		const changes: ChangeRecord[] = [];
 		let next: string | undefined;
 
 		for (let at = this.#entries.length - 1; at >= this.#first - this.#dropped; at--) {
 			const record = this.#entries[at]?.record;
-			if (record === undefined || (before !== undefined && !isBefore(record, before)) || !matches(record)) continue;
+			if (record === undefined) continue;
+			const isOnEarlierPage = before !== undefined && !isBefore(record, before);
+			if (isOnEarlierPage || !matches(record)) continue;
+
+			// If the page is already full, this match shows that there is a next page.
 			const last = changes[limit - 1];
 			if (last !== undefined) {
 				next = `${last.index}.${last.order}`;
 				break;
 			}
-			changes.push(Object.freeze(complete(record)));
+			changes.push(Object.freeze(addDetails(record)));
 		}
 
 		return { sinceMs: this.#sinceMs, changes, next };
@@ -234,12 +246,13 @@ export class Timeline {
 		const object = objectKey(record);
 		const latest = this.#at(this.#latest.get(object) ?? -1);
 
-		// Most objects change rarely.
+		// Fast path: the object has not changed recently, so it cannot be flapping.
 		if (latest === undefined || latest.record.timeMs <= record.timeMs - flappingMs) {
 			this.#append(record, object);
 			return;
 		}
 
+		// Only merged entries have `firstMs`, so the object was already flapping if its latest entry has that field.
 		const isFlapping = latest.record.firstMs !== undefined;
 		const recent = isFlapping ? [this.#latest.get(object) ?? -1] : this.#recentChanges(object, record.timeMs);
 		if (!isFlapping && recent.length < flappingChangesMax) {
@@ -331,7 +344,7 @@ function stampChange(change: Change, index: number, order: number, { timeMs, aut
 
 /**
  * Returns a string that is the same for all changes to one object. For a KV key, this is the key itself, which needs no
- * extra memory.
+ * extra memory. All other kinds begin with NUL, to keep them apart from KV keys.
  */
 function objectKey({ kind, node, serviceId, checkId, key, session }: Change): string {
 	if (kind === "key") return key ?? "";
@@ -349,7 +362,7 @@ function estimateBytes(record: ChangeRecord): number {
 	const namesLength =
 		node.length + serviceName.length + serviceId.length + checkId.length + checkName.length + session.length;
 
-	// The key counts twice, because it is also part of the object's name.
+	// The key counts twice, because the entry's `object` may hold a second copy of it.
 	return (
 		changeBytes +
 		namesLength +
@@ -373,6 +386,7 @@ function isBefore(record: ChangeRecord, { index, order }: { readonly index: numb
 function withoutImplied(changes: readonly Change[]): readonly Change[] {
 	if (changes.length === 1) return changes;
 
+	// The services and nodes that this write added or removed, as "NODE\0SERVICE_ID" (with an empty ID for a node).
 	const owners = new Set<string>();
 	const keys: Change[] = [];
 	for (const change of changes) {
@@ -390,7 +404,7 @@ function withoutImplied(changes: readonly Change[]): readonly Change[] {
 	return [...remaining.filter(({ kind }) => kind !== "key"), dirChange(keys)];
 }
 
-/** Summarizes changes to many keys as one change, with their common directory and their count. */
+/** Summarizes changes to many keys as one change, with their common directory (such as `app/*`) and their count. */
 function dirChange(changes: readonly Change[]): Change {
 	let prefix = changes[0]?.key ?? "";
 	for (const { key = "" } of changes) while (!key.startsWith(prefix)) prefix = prefix.slice(0, -1);
@@ -409,7 +423,7 @@ function dirChange(changes: readonly Change[]): Change {
 
 function createMatcher(
 	query: TimelineQuery,
-	{ hosts, mayRead }: Pick<ReadDependencies, "hosts" | "mayRead">,
+	{ hostsService, mayRead }: Pick<ReadDependencies, "hostsService" | "mayRead">,
 ): (record: ChangeRecord) => boolean {
 	const { sinceMs = 0, service, node, key, session, kinds, search = "" } = query;
 	const hidesBookkeeping = !asksForBookkeeping(query);
@@ -423,16 +437,21 @@ function createMatcher(
 		if (nodeName !== undefined && (record.node === undefined || !isNamed(record.node, nodeName))) return false;
 		if (session !== undefined && record.session !== session) return false;
 		if (key !== undefined && !matchesPrefix(record, key)) return false;
-		if (serviceName !== undefined && !concernsService(record, serviceName, hosts)) return false;
+		if (serviceName !== undefined && !concernsService(record, serviceName, hostsService)) return false;
 		if (hidesBookkeeping && isBookkeeping(record)) return false;
 		// Search last, so that no result depends on text that the token is not allowed to read.
 		return mayRead(record) && (search === "" || hasWords(record, words));
 	};
 }
 
-function concernsService(record: ChangeRecord, serviceName: string, hosts: ReadDependencies["hosts"]): boolean {
+/** Returns whether a change concerns a service directly, or a node (or node check) on which it has an instance. */
+function concernsService(
+	record: ChangeRecord,
+	serviceName: string,
+	hostsService: ReadDependencies["hostsService"],
+): boolean {
 	if (record.serviceName !== undefined) return isNamed(record.serviceName, serviceName);
-	return (record.kind === "check" || record.kind === "node") && hosts(record.node ?? "");
+	return (record.kind === "check" || record.kind === "node") && hostsService(record.node ?? "");
 }
 
 function hasWords(record: ChangeRecord, words: readonly string[]): boolean {
@@ -447,10 +466,13 @@ function isNamed(name: string, lowerCase: string): boolean {
 }
 
 /**
- * Returns whether a change's key begins with a prefix. A change to a whole directory (`app/*`) also matches the keys in
- * it.
+ * Returns whether a change's key begins with a prefix. A change to a whole directory (`app/*`) also matches any prefix
+ * inside that directory.
  */
 function matchesPrefix({ key, changes }: ChangeRecord, prefix: string): boolean {
 	if (key === undefined) return false;
-	return key.startsWith(prefix) || (changes !== undefined && key.endsWith("*") && prefix.startsWith(key.slice(0, -1)));
+	if (key.startsWith(prefix)) return true;
+
+	const isDirectoryChange = changes !== undefined && key.endsWith("*");
+	return isDirectoryChange && prefix.startsWith(key.slice(0, -1));
 }

@@ -16,6 +16,10 @@ import type { Tables } from "./tables.ts";
 
 type Operation<Kind extends TxnOperation["kind"]> = TxnOperation & { readonly kind: Kind };
 
+// The result of a KV read includes the key's value. The result of a write or a condition has only its metadata.
+const includeValue = true;
+const omitValue = false;
+
 /** The tables, log index and author of a transaction. */
 export interface TxnRun {
 	readonly tables: Tables;
@@ -66,15 +70,15 @@ function executeKv(run: TxnRun, operation: Operation<"kv">): readonly TxnResult[
 
 	switch (verb) {
 		case "get":
-			return [kvResult(find() ?? fail(`key ${quoted(key)} doesn't exist`), true)];
+			return [kvResult(find() ?? fail(`key ${quoted(key)} doesn't exist`), includeValue)];
 		case "get-or-empty":
-			return [kvResult(find() ?? emptyKey(operation), true)];
+			return [kvResult(find() ?? emptyKey(operation), includeValue)];
 		case "get-tree":
-			return tables.kv.scan(key).map((each) => kvResult(each, true));
+			return tables.kv.scan(key).map((each) => kvResult(each, includeValue));
 		case "check-index":
-			return [kvResult(requireIndex(operation, find()), false)];
+			return [kvResult(requireIndex(operation, find()), omitValue)];
 		case "check-session":
-			return [kvResult(requireSession(operation, find()), false)];
+			return [kvResult(requireSession(operation, find()), omitValue)];
 		case "check-not-exists":
 			return find() === undefined ? [] : fail(`key ${quoted(key)} exists`);
 		case "set":
@@ -101,7 +105,7 @@ function writeKv(
 
 	if (!tables.kv.write(index, toKvWrite(operation, verb), origin)) fail(kvFailureMessage(verb, key));
 	const record = tables.kv.get(key, undefined).value;
-	return record === undefined || verb.startsWith("delete") ? [] : [kvResult(record, false)];
+	return record === undefined || verb.startsWith("delete") ? [] : [kvResult(record, omitValue)];
 }
 
 function toKvWrite(operation: Operation<"kv">, verb: KvWrite["operation"]): KvWrite {
@@ -255,6 +259,7 @@ function emptyKey({ key, flags, index, session }: Operation<"kv">): KvRecord {
 	return { key, flags, value: new Uint8Array(), lockIndex: 0, ...sessionField, createIndex: 0, modifyIndex: index };
 }
 
+/** Consul's error text for a check without an ID. It comes from Consul's in-memory database. */
 const missingIdMessage = "index error: object is missing a value for this index";
 
 /** Quotes a string. For nearly all names, the result matches Go's `%q`. */

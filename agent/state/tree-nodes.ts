@@ -1,10 +1,13 @@
-/** Operations that `sorted-btree` lacks. They work directly on its internal nodes. */
+/**
+ * Operations that the `sorted-btree` package does not provide: a cursor, an open-ended scan, and cutting out a range of
+ * keys. They work directly on the package's internal nodes.
+ */
 
 import type sortedBtree from "sorted-btree";
 
 /** The members of a `sorted-btree` node that this file needs. The package exports no type for them. */
 interface Node {
-	/** The keys of a leaf, or the last key below each child. */
+	/** In a leaf, the keys of its entries. In an inner node, the highest key in each child's subtree. */
 	keys: string[];
 	values: unknown[];
 	readonly isLeaf: boolean;
@@ -26,22 +29,31 @@ interface InnerNode extends Node {
 
 type Tree<Value> = InstanceType<typeof sortedBtree.default<string, Value>>;
 
-/** Deletes from leaves of this size or smaller are left to the package, which merges such leaves. */
+/**
+ * The cursor does not delete from leaves with this many keys or fewer. It calls the package instead, which also merges
+ * small leaves.
+ */
 const leafKeysMin = 12;
 
 /**
- * Reads and writes the keys of a tree. The cursor stays on the last key used, because most writes read their key first
- * and can then skip a second search. Call `reset` whenever the tree is cloned or modified by other means.
+ * Reads and writes the keys of a tree. The cursor remembers where the last key was found, because most writes read
+ * their key first and can then skip a second search. Call `reset` whenever the tree is cloned or modified by other
+ * means.
  */
 export class Cursor<Value> {
 	readonly #tree: Tree<Value>;
 	#key: string | undefined;
 	/** The leaf that the key belongs in, or undefined if the key is greater than all keys in the tree. */
 	#leaf: Node | undefined;
+	/** The position in the leaf at which the key is stored, or would be inserted. */
 	#at = 0;
 	#isFound = false;
-	/** The leaf's ancestors. Their number changes only after a `reset`. */
+	/**
+	 * The leaf's ancestors, starting at the root. `#seek` can overwrite them in place, because the tree's depth never
+	 * changes without a `reset`.
+	 */
 	#parents: InnerNode[] = [];
+	/** Whether the leaf or one of its ancestors is shared with a clone of the tree. */
 	#isShared = false;
 
 	constructor(tree: Tree<Value>) {
@@ -57,6 +69,7 @@ export class Cursor<Value> {
 	set(key: string, value: Value): Value | undefined {
 		const before = this.get(key);
 		const leaf = this.#writableLeaf();
+		// Let the package handle leaves that cannot be modified in place, and full leaves, which must be split.
 		if (leaf === undefined || (!this.#isFound && leaf.keys.length >= this.#tree.maxNodeSize)) {
 			this.reset();
 			this.#tree.set(key, value);
@@ -70,7 +83,8 @@ export class Cursor<Value> {
 			this.#isFound = true;
 		}
 
-		// Replace the key, too: the value usually refers to the new string, so the old one can be freed.
+		// Replace the key, too, even though it is equal. The new value usually refers to the new key string, so this lets
+		// the old string be garbage-collected.
 		keys[this.#at] = key;
 		values[this.#at] = value;
 		return before;
@@ -82,7 +96,8 @@ export class Cursor<Value> {
 		if (!this.#isFound) return false;
 
 		const leaf = this.#writableLeaf();
-		// Leave the hard cases to the package. They include a leaf's last key, because the parents also store it.
+		// Let the package handle leaves that cannot be modified in place or may need merging. The same goes for a leaf's
+		// last key, because the parents also store it.
 		if (leaf === undefined || leaf.keys.length <= leafKeysMin || this.#at === leaf.keys.length - 1) {
 			this.reset();
 			return this.#tree.delete(key);
@@ -103,8 +118,8 @@ export class Cursor<Value> {
 	}
 
 	/**
-	 * Moves the cursor to a key. This compares strings once per search step, whereas the package compares them up to
-	 * twice.
+	 * Moves the cursor to a key. This is faster than the package's search, because it compares strings once per step
+	 * instead of up to twice.
 	 */
 	#seek(key: string): void {
 		let node: Node | undefined = rootOf(this.#tree);
@@ -123,8 +138,9 @@ export class Cursor<Value> {
 	}
 
 	/**
-	 * Returns the leaf if it can be modified in place. It cannot if a clone shares it, or if its values are undefined,
-	 * because such leaves share one array.
+	 * Returns the leaf if it can be modified in place. That is not the case if a clone shares it. It may also not be the
+	 * case if the value at the cursor is undefined, because the package lets all leaves with only undefined values share
+	 * one array of values.
 	 */
 	#writableLeaf(): Node | undefined {
 		return this.#isShared || this.#leaf?.values[this.#at] === undefined ? undefined : this.#leaf;
@@ -184,13 +200,14 @@ function lowerBound(keys: readonly string[], key: string): number {
  */
 export function cutPrefixed<Value>(tree: Tree<Value>, taken: Tree<Value>, prefix: string): void {
 	const root = rootOf(tree);
-	setRoot(tree, selectByPrefix(root, prefix, false));
-	setRoot(taken, selectByPrefix(root, prefix, true));
+	const [inside, outside] = [true, false];
+	setRoot(tree, selectByPrefix(root, prefix, outside));
+	setRoot(taken, selectByPrefix(root, prefix, inside));
 }
 
 function setRoot<Value>(tree: Tree<Value>, selection: Node): void {
 	let root = selection;
-	// Only a leaf may be a root with a single entry.
+	// The package does not allow an inner node with a single child as the root, so descend past such nodes.
 	while (!root.isLeaf && root.keys.length === 1) root = (root as InnerNode).children[0] as Node;
 	if (root.keys.length === 0) tree.clear();
 	else (tree as unknown as { _root: Node })._root = root;
@@ -217,7 +234,8 @@ function selectByPrefix(node: Node, prefix: string, isInside: boolean): Node {
 	const edges = new Set([from, to]);
 	const kept = inner.children.flatMap((child, at) => {
 		if (edges.has(at)) return [selectByPrefix(child, prefix, isInside)];
-		return (at > from && at < to) === isInside ? [child] : [];
+		const isChildInside = at > from && at < to;
+		return isChildInside === isInside ? [child] : [];
 	});
 
 	inner.children = kept.filter((child) => child.keys.length > 0);

@@ -1,19 +1,23 @@
 import type { TableName, TopicKind, Watches } from "./watches.ts";
 
 /**
- * Collects what a result depends on. Pass one new set to all the reads that make up a result, then call `wait`. If
- * `wait` is never called, no cleanup is needed.
+ * Collects what a result depends on, so that a blocking query can wait for it to change. A dependency is either a KV
+ * prefix or a topic, which names one record or table (for example `service:web`).
+ *
+ * Pass one new set to all the reads that make up a result, then call `wait`. If `wait` is never called, no cleanup is
+ * needed.
  */
 export class WatchSet {
-	/** There are usually only one or two topics. */
+	/** An array is cheaper than a set here, because there are usually only one or two topics. */
 	#topics: string[] = [];
 	#prefixes: string[] = [];
 	#watches: Watches | undefined;
-	/** The value of `Watches.changes` at the first read. */
+	/** The store's change counter (`Watches.changes`) at the first read. */
 	#changes = 0;
 	/**
-	 * Whether the result's index can also advance without a change that wakes its waiters, for example because it is the
-	 * index of a whole table. Always true if the result depends on a key prefix.
+	 * Whether the result's index is shared with unrelated records, for example because it is the index of a whole table.
+	 * Such an index can advance without any change to this set's topics, so a cached response cannot rely on the topics
+	 * alone. Always true if the result depends on a key prefix.
 	 */
 	hasSharedIndex = false;
 
@@ -22,7 +26,7 @@ export class WatchSet {
 		return this.#topics;
 	}
 
-	/** The value of `StateStore.changes` at the first read, or undefined if nothing was read. */
+	/** The store's change counter at the first read, or undefined if nothing was read. */
 	get changes(): number | undefined {
 		return this.#watches === undefined ? undefined : this.#changes;
 	}
@@ -42,11 +46,11 @@ export class WatchSet {
 	}
 
 	/**
-	 * Calls `onChange` once, in a later turn of the event loop, when something that the reads depend on has changed. The
-	 * result then usually has a newer index.
+	 * Calls `onChange` once, in a later iteration of the event loop, when something that the reads depend on has changed.
+	 * The result then usually has a newer index.
 	 *
-	 * If anything in the store changed between the first read and this call, `onChange` is called in the next slice, so
-	 * that no change is missed. This never happens to callers that read and wait in the same turn.
+	 * If anything in the store changed between the first read and this call, `onChange` is called as soon as possible, so
+	 * that no change is missed. This never happens to callers that read and wait synchronously.
 	 *
 	 * The returned function cancels the wait, after which `onChange` is not called. It is safe to call more than once.
 	 */
@@ -86,7 +90,7 @@ function addUnique(names: string[], name: string): void {
 	if (!names.includes(name)) names.push(name);
 }
 
-/** Records that a result's index can also advance without a change that wakes its waiters. */
+/** Records that a result's index can also advance because of unrelated changes (see `WatchSet.hasSharedIndex`). */
 export function markIndexAsShared(watchSet: WatchSet | undefined): void {
 	if (watchSet !== undefined) watchSet.hasSharedIndex = true;
 }

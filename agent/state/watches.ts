@@ -1,8 +1,19 @@
 import type { DeletedTree } from "./deleted-tree.ts";
 import { PrefixMap } from "./prefix-map.ts";
 
-/** The kinds of things that a result can depend on. A topic is a kind with a name, for example `service:web`. */
+/**
+ * The kinds of things that a result can depend on. A topic is a kind with a name, for example `service:web`.
+ *
+ * - `table`: any record in the table with that `TableName`.
+ * - `node`: the node's own record.
+ * - `node-services`: the node's record and its services.
+ * - `node-checks`: the node's checks, including those of its services.
+ * - `service`: the service's instances, with their nodes and checks.
+ * - `named-checks`: the node checks that carry the service's name, but no service ID.
+ * - `key`: one KV key.
+ */
 export type TopicKind = "table" | "node" | "node-services" | "node-checks" | "service" | "named-checks" | "key";
+
 export type TableName =
 	| "nodes"
 	| "services"
@@ -34,9 +45,13 @@ export type ChangeListener = (kind: TopicKind | "all", name: string) => void;
 /** The prefix of the topics that stand for keys. */
 const keyTopicPrefix = "key:";
 
-/** Maximum number of waiters that are woken in one slice. Each takes a few microseconds before it reads again. */
+/**
+ * Maximum number of waiters that are woken before the event loop can run other work. Waking one takes a few
+ * microseconds, not counting its next read.
+ */
 const wokenPerSliceMax = 256;
 
+/** A blocking query that is waiting for a change. It is `done` once it has been woken or canceled. */
 interface Waiter {
 	readonly wake: () => void;
 	readonly topics: Topic[];
@@ -56,19 +71,23 @@ class Topic {
 }
 
 /**
- * Wakes blocking queries when something that they depend on changes. A change detaches its topic's whole set of
- * waiters, which costs the same for 1 waiter as for 10,000. The waiters are then woken in slices.
+ * Wakes blocking queries (waiters) when something that they depend on changes. A change moves its topic's whole set of
+ * waiters to a queue, which costs the same for 1 waiter as for 10,000. The queue is then processed in small batches
+ * (slices) after the write has returned, so that other work can run in between.
  */
 export class Watches {
 	readonly #topics = new Map<string, Topic>();
 	readonly #prefixes = new PrefixMap<Topic>();
 	readonly #schedule: SliceScheduler;
+	/** The sets of waiters that are due to be woken, oldest first. */
 	#queue: Iterator<Waiter>[] = [];
 	#scheduled = false;
 	#changes = 0;
-	/** Changes made by the running transaction. They take effect once it has succeeded. */
+	/**
+	 * Notifications that are deferred until the running transaction has succeeded. Undefined outside of a transaction.
+	 */
 	#held: (() => void)[] | undefined;
-	/** Set while the HTTP API caches responses. */
+	/** Called for each change. The HTTP API sets this to invalidate its cached responses. */
 	onChange: ChangeListener | undefined;
 	/** Called during a write with the lowercase name of each service whose instances or checks change. */
 	onServiceChange: ((name: string) => void) | undefined;
@@ -92,12 +111,12 @@ export class Watches {
 		return new Promise((resolve) => this.#schedule(resolve));
 	}
 
-	/** Holds changes back until `release`. */
+	/** Defers all notifications until `release` is called. Used for the duration of a transaction. */
 	hold(): void {
 		this.#held = [];
 	}
 
-	/** Applies the changes that were held back, or drops them if the transaction was rolled back. */
+	/** Delivers the deferred notifications, or drops them if the transaction was rolled back. */
 	release(isCommitted: boolean): void {
 		const held = this.#held ?? [];
 		this.#held = undefined;
@@ -153,7 +172,8 @@ export class Watches {
 		this.onChange?.("all", "");
 
 		for (const topic of this.#topics.values()) {
-			if (!topic.name.startsWith(keyTopicPrefix) || !tree.has(topic.name.slice(keyTopicPrefix.length))) continue;
+			const isDeletedKey = topic.name.startsWith(keyTopicPrefix) && tree.has(topic.name.slice(keyTopicPrefix.length));
+			if (!isDeletedKey) continue;
 			this.#topics.delete(topic.name);
 			this.#enqueue(topic.waiters);
 		}
@@ -189,13 +209,15 @@ export class Watches {
 		const waiter: Waiter = { wake, topics: [], done: false };
 
 		for (const name of topics) {
-			const topic = this.#topics.get(name) ?? new Topic(name, false);
+			const isPrefix = false;
+			const topic = this.#topics.get(name) ?? new Topic(name, isPrefix);
 			if (topic.waiters.size === 0) this.#topics.set(name, topic);
 			subscribe(waiter, topic);
 		}
 
 		for (const prefix of prefixes) {
-			const topic = this.#prefixes.get(prefix) ?? new Topic(prefix, true);
+			const isPrefix = true;
+			const topic = this.#prefixes.get(prefix) ?? new Topic(prefix, isPrefix);
 			if (topic.waiters.size === 0) this.#prefixes.set(prefix, topic);
 			subscribe(waiter, topic);
 		}
@@ -210,6 +232,7 @@ export class Watches {
 		return () => this.#finish(waiter);
 	}
 
+	/** Marks a waiter as done and unsubscribes it from all of its topics. */
 	#finish(waiter: Waiter): void {
 		if (waiter.done) return;
 		waiter.done = true;

@@ -5,7 +5,10 @@ import { bytes, type Codec, nullable, readConverted, string, struct, type Value 
 import { type Form, shapedForm } from "./fields.ts";
 import { sortedFreeForm } from "./free-form.ts";
 
-/** The hash of a policy, role or token. Responses encode it in base64. */
+/**
+ * The form of a policy's, role's or token's hash, which responses encode in base64. (A form describes how one type of
+ * value is encoded in HTTP responses and in messages between agents.)
+ */
 export const hash: Form<Uint8Array | null> = shapedForm((value) => Buffer.from(value ?? []).toString("base64"), {
 	msgpack: bytes,
 });
@@ -26,8 +29,8 @@ export function emptyAsNull<Item>(form: Form<readonly Item[] | null>): Form<read
 }
 
 /**
- * Returns the form of a field that Consul 1.14 does not support. Unlike with `isNewer`, the field keeps its position in
- * the record.
+ * Returns a form that messages between agents omit when the value is empty. It is used for fields that Consul 1.14 does
+ * not know. The field option `isNewer` does the same, but also moves the field to the end of the message.
  */
 export function omittedWhenEmpty<Item>(form: Form<Item>): Form<Item> {
 	return { ...form, msgpack: { ...form.msgpack, omits: decoders.isZero } };
@@ -36,7 +39,10 @@ export function omittedWhenEmpty<Item>(form: Form<Item>): Form<Item> {
 const variablesCodec = nullable(struct({ Name: string }));
 const variablesDecoder = objectOf({ Name: decoders.text }, { ignoreUnknown: true });
 
-/** The only variable of a templated policy, which is wrapped in an object. */
+/**
+ * The variable of a templated policy. Records store it as a string, and the API wraps it in an object:
+ * `{ "Name": ... }`.
+ */
 export const templateVariable: Form<string> = shapedForm((Name) => ({ Name }), {
 	decode: withSchema(schemaOf(variablesDecoder), (value, field) => variablesDecoder(value, field).Name ?? ""),
 	msgpack: {
@@ -48,14 +54,17 @@ export const templateVariable: Form<string> = shapedForm((Name) => ({ Name }), {
 
 type Settings = Readonly<Record<string, unknown>>;
 
-// The settings come from JSON, so all their values can be encoded.
+// The casts are safe: the settings come from JSON, so MessagePack can encode all their values.
 const settingsCodec: Codec<Settings> = {
 	zero: Object.freeze({}),
 	write: (writer, value) => sortedFreeForm.write(writer, value as Value),
 	read: readConverted(sortedFreeForm, (value) => (value ?? {}) as Settings),
 };
 
-/** The settings of an auth method. Their names depend on its type, so they are kept as they are. */
+/**
+ * The settings of an auth method. Their names depend on the method's type, so they are passed through without
+ * validation.
+ */
 export const settings: Form<Settings> = shapedForm((value) => value as Encodable, {
 	decode: withSchema({ type: "object" }, (value, field) => {
 		if (!isObject(value)) throw new DiscoError("JSON_FIELD_INVALID", `field ${field} must be an object`);

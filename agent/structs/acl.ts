@@ -21,6 +21,7 @@ import { recordMsgpack } from "./msgpack.ts";
 import { recordContent } from "./new-record.ts";
 import { serverTime, timeOrNull } from "./times.ts";
 
+/** A reference from a token or role to a policy or role. */
 interface Link {
 	readonly id: string;
 	readonly name: string;
@@ -55,7 +56,7 @@ function unlessEmpty<Value>(name: string, form: Form<Value>) {
 	return field<Value, string>(name, form, { omits: isZero });
 }
 
-/** Fields that Consul Enterprise clients send. */
+/** Fields that Consul Enterprise clients send. Requests may contain them, but they are ignored. */
 const accepts = ["Namespace", "Partition"];
 
 const datacenterList = emptyAsNull(textsOrNull);
@@ -155,7 +156,10 @@ export const authMethodMsgpack = recordMsgpack<AclAuthMethodRecord>(authMethodFi
 export const bindingRuleMsgpack = recordMsgpack<AclBindingRuleRecord>(bindingRuleFields);
 
 export const policyJson = recordJson<PolicyMessage>(policyFields);
-/** Lists omit a policy's rules, and show its datacenters as `null` if it is valid in all of them. */
+/**
+ * Encodes a policy for list responses. They omit the rules, and show the datacenters as `null` if the policy is valid
+ * in all of them.
+ */
 export const listedPolicyJson = recordJson<PolicyMessage>({
 	...withoutField(policyFields, "rules"),
 	datacenters: field("Datacenters", datacenterList),
@@ -163,13 +167,13 @@ export const listedPolicyJson = recordJson<PolicyMessage>({
 export const roleJson = recordJson<RoleMessage>(roleFields);
 export const tokenJson = recordJson<TokenMessage>(tokenFields);
 
-/** Consul's responses begin with `MaxTokenTTL`. */
+/** The fields of an auth method in the order of Consul's responses, which begin with `MaxTokenTTL`. */
 const authMethodResponseFields = {
 	maxTokenTtlMs: authMethodFields.maxTokenTtlMs,
 	...withoutField(authMethodFields, "maxTokenTtlMs"),
 };
 export const authMethodJson = recordJson<AclAuthMethodRecord>(authMethodResponseFields);
-/** Lists show auth methods without their settings. */
+/** Encodes an auth method for list responses, which omit its settings. */
 export const listedAuthMethodJson = recordJson<AclAuthMethodRecord>(withoutField(authMethodResponseFields, "config"));
 export const bindingRuleJson = recordJson<AclBindingRuleRecord>(bindingRuleFields);
 
@@ -183,7 +187,9 @@ export const roleInput: Decoder<RoleMessage> = withZeroDefaults(
 	roleMsgpack.zero,
 );
 
-/** Decodes only the fields that were given. Tokens had `rules` before Consul 1.4. */
+/**
+ * Decodes only the fields that are present in the request. It also accepts `Rules`, which tokens had before Consul 1.4.
+ */
 export const tokenInput: Decoder<Partial<TokenMessage & { readonly rules: string }>> = recordDecoder(
 	{ ...tokenFields, rules: field("Rules", text) },
 	{ accepts: ["AuthMethodNamespace", "Legacy", ...accepts] },

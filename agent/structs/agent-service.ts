@@ -13,6 +13,10 @@ interface AgentService {
 	readonly contentHash?: string;
 }
 
+/**
+ * Split up the catalog's field table, because the agent API returns the fields in a different order. Fields whose names
+ * start with an underscore here are dropped or replaced.
+ */
 const { kind, id, service, tags, meta, ports, address, socketPath, taggedAddresses, ...rest } = serviceFields;
 const {
 	port: _port,
@@ -25,6 +29,7 @@ const {
 	...others
 } = rest;
 
+/** The fields that come first in a response, in order. */
 const leadingFields = {
 	kind,
 	id,
@@ -39,11 +44,13 @@ const leadingFields = {
 	...others,
 };
 
+/** The fields that a filter expression can select. */
 export const agentServiceSelectors = recordSelectors(leadingFields);
 
 /**
- * A service as the agent API returns it: with its fields in a different order, with empty values instead of null, and
- * always with its datacenter.
+ * Encodes a service as the agent API returns it. Compared with the catalog API, the fields are in a different order,
+ * empty values replace null, and the datacenter is always included. Each argument is a group of fields, and a function
+ * that selects the object that holds their values.
  */
 export const agentServiceJson = joinedJson<AgentService>(
 	[leadingFields, ({ content }) => content],

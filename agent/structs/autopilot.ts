@@ -9,6 +9,7 @@ import { recordJson } from "./json.ts";
 import { recordMsgpack } from "./msgpack.ts";
 import { recordContent } from "./new-record.ts";
 
+/** An integer that is encoded as an unsigned 64-bit number in messages between agents. */
 const count = { ...integer, msgpack: u64 };
 
 const autopilotFields = defineFields<AutopilotRecord>()({
@@ -26,7 +27,7 @@ const autopilotFields = defineFields<AutopilotRecord>()({
 export const autopilotJson = recordJson<AutopilotRecord>(autopilotFields);
 export const autopilotMsgpack = recordMsgpack<AutopilotRecord>(autopilotFields);
 
-/** Decodes the autopilot settings. Fields that were not given are zero. */
+/** Decodes the autopilot settings. Fields that the request omits get their zero value. */
 export const autopilotInput: Decoder<AutopilotContent> = withZeroDefaults(
 	recordDecoder(autopilotFields),
 	recordContent(autopilotMsgpack.zero),

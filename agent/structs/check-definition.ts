@@ -27,12 +27,13 @@ import type { Struct } from "./json.ts";
 import { recordMsgpack } from "./msgpack.ts";
 import { recordProtobuf } from "./protobuf.ts";
 
+/** A health check's definition, keyed by the API's field names. It holds only the fields that are not empty. */
 type Definition = Readonly<Record<string, unknown>>;
 
 const nanosecondsPerMs = 1e6;
 const nanosecondsPerSecond = 1e9;
 
-/** A duration that is text in the API and nanoseconds in msgpack. */
+/** A duration that is a string such as `10s` in records and in the API, and a number of nanoseconds in MessagePack. */
 const duration: Form<string> = {
 	json: (value) => value,
 	text: encodeJson,
@@ -48,7 +49,7 @@ const duration: Form<string> = {
 	protobuf: { type: "Duration", convert: (value) => durationMessage(parseNanoseconds(value)) },
 };
 
-/** A duration that is nanoseconds everywhere. */
+/** A duration that is a number of nanoseconds in records, responses and MessagePack. */
 const nanoseconds: Form<number> = {
 	...integer,
 	decode: durationDecoder((ms) => Math.round(ms * nanosecondsPerMs)),
@@ -106,13 +107,14 @@ const emptyEncoded = encode(allFieldsCodec, emptyDefinition);
 const names = Object.keys(definitionFields);
 
 /**
- * Writes only known fields. Reads only non-zero fields, in the API's order. Most definitions are empty, so the encoding
- * of an empty definition is precomputed.
+ * Encodes a definition in MessagePack. Writing ignores unknown fields. Reading keeps only non-zero fields, in the API's
+ * order. Most definitions are empty, so the encoding of an empty definition is precomputed.
  */
 const definitionCodec: Codec<Definition> = {
 	zero: emptyDefinition,
 	write: (writer, value) => {
-		// The loop only tests whether the definition has any field.
+		// The loop body runs at most once. It tests whether the definition has any field, without allocating an array of
+		// keys.
 		for (const _ in value) {
 			allFieldsCodec.write(writer, value);
 			return;
@@ -131,7 +133,7 @@ export const definitionProtobuf = recordProtobuf<Definition>(definitionFields);
 
 const input = recordDecoder<Definition>(definitionFields, { ignoreUnknown: true });
 
-/** Decodes the fields that are not empty. */
+/** Decodes a definition from a request, and drops the fields that are empty. */
 const definitionDecoder: Decoder<Definition> = withSchema(schemaOf(input), (value, name) =>
 	Object.fromEntries(Object.entries(input(value, name)).filter(([, given]) => !isZero(given))),
 );
@@ -153,6 +155,7 @@ function parseNanoseconds(duration: string): number {
 	return Math.round((tryParseDurationMs(String(duration)) ?? 0) * nanosecondsPerMs);
 }
 
+/** Converts nanoseconds to protobuf's `Duration` message. */
 function durationMessage(nanoseconds: number) {
 	const seconds = Math.trunc(nanoseconds / nanosecondsPerSecond);
 	return { seconds, nanos: Math.round(nanoseconds - seconds * nanosecondsPerSecond) };

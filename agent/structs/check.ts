@@ -11,9 +11,15 @@ import { recordContent } from "./new-record.ts";
 import { recordProtobuf } from "./protobuf.ts";
 import { recordSelectors } from "./selectors.ts";
 
-/** The catalog accepts any text as a status (see `CheckContent`). */
+/**
+ * The status is encoded as plain text, because the catalog accepts any string, not only the three standard statuses.
+ */
 const status = text as Form<CheckContent["status"]>;
 
+/**
+ * The fields of a health check, with their API names and protobuf field numbers. The encoders and decoders below are
+ * generated from this table.
+ */
 const checkFields = matchApiType<HealthCheck>()(
 	defineFields<CheckRecord>()({
 		node: field("Node", text, { protobuf: 1 }),
@@ -37,14 +43,20 @@ const checkFields = matchApiType<HealthCheck>()(
 
 export const checkJson = recordJson<CheckRecord>(checkFields);
 export const checkMsgpack = recordMsgpack<CheckRecord>(checkFields);
+
 const { node: _node, ...empty } = recordContent(checkMsgpack.zero);
 /** A check whose fields are all empty, as a base for checks that set only some of them. */
 export const emptyCheck: CheckContent = Object.freeze(empty);
 
-/** Decodes a check as clients register it in the catalog. Fields that were not given are empty. */
+/** Decodes a check as clients register it in the catalog. Fields that the request omits are empty. */
 export const checkInput: Decoder<Omit<CheckRecord, keyof Indexed>> = withZeroDefaults(
 	recordDecoder(checkFields, { accepts: ["Namespace", "Partition"] }),
 	recordContent(checkMsgpack.zero),
 );
+
+/** The fields that a filter expression can select. */
 export const checkSelectors = recordSelectors(checkFields);
-export const checkProtobuf = recordProtobuf<CheckRecord>(checkFields, 11);
+
+/** The number of the protobuf field that holds a check's `createIndex` and `modifyIndex`. */
+const raftIndexFieldNumber = 11;
+export const checkProtobuf = recordProtobuf<CheckRecord>(checkFields, raftIndexFieldNumber);

@@ -6,7 +6,7 @@ import { recordForm, text } from "./forms.ts";
 import { recordJson } from "./json.ts";
 import { recordMsgpack } from "./msgpack.ts";
 
-/** A node's coordinate as it is sent between agents. */
+/** A node's network coordinate as it is sent between agents. Unlike in a stored record, the coordinate can be null. */
 export interface CoordinateMessage extends Omit<CoordinateRecord, "coordinate"> {
 	readonly coordinate: Coordinate | null;
 }
@@ -20,7 +20,7 @@ const vector: Form<readonly number[]> = {
 	msgpack: { zero: [], write: floats.write, read: readConverted(floats, (all) => all ?? []) },
 };
 
-const coordinate = recordForm<Coordinate>(
+const coordinateForm = recordForm<Coordinate>(
 	defineFields<Coordinate>()({
 		vec: field("Vec", vector),
 		error: field("Error", float),
@@ -29,18 +29,18 @@ const coordinate = recordForm<Coordinate>(
 	}),
 );
 
-/** A coordinate in a message, where it can be nil. */
-export const coordinateMsgpack = nullable(coordinate.msgpack);
-/** Decodes a coordinate. Numbers that were not given are 0. */
-export const coordinateInput = coordinate.decode;
+/** Encodes a coordinate in a message between agents, where it can be null. */
+export const coordinateMsgpack = nullable(coordinateForm.msgpack);
+/** Decodes a coordinate from a request. Numbers that the request omits are 0. */
+export const coordinateInput = coordinateForm.decode;
 
 const coordinateFields = defineFields<CoordinateMessage>()({
 	node: field("Node", text),
 	segment: field("Segment", text),
 	partition: unused("Partition", text),
 	coordinate: field("Coord", {
-		json: (value) => (value === null ? null : coordinate.json(value)),
-		text: (value) => (value === null ? "null" : coordinate.text(value)),
+		json: (value) => (value === null ? null : coordinateForm.json(value)),
+		text: (value) => (value === null ? "null" : coordinateForm.text(value)),
 		msgpack: coordinateMsgpack,
 	}),
 });
@@ -50,7 +50,7 @@ export const coordinatesMsgpack: Codec<readonly CoordinateMessage[] | null> = li
 
 /** Converts the coordinate messages from another agent to records, skipping those without a coordinate. */
 export function toCoordinateRecords(messages: readonly CoordinateMessage[] | null): readonly CoordinateRecord[] {
-	return (messages ?? []).flatMap(({ node, segment, coordinate: sent }) =>
-		sent === null ? [] : [{ node, segment, coordinate: sent }],
+	return (messages ?? []).flatMap(({ node, segment, coordinate }) =>
+		coordinate === null ? [] : [{ node, segment, coordinate }],
 	);
 }

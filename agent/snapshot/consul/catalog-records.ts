@@ -7,14 +7,16 @@ import type { SnapshotRecord } from "../../state/index.ts";
  * service and check.
  */
 export function catalogRecords(request: Infer<typeof registerRequest>): readonly SnapshotRecord[] {
-	// Skip services that a peer cluster exports to this one.
+	// Skip records that were imported from a peer cluster, because they are not part of this cluster's own catalog.
 	if (request.PeerName !== "") return [];
 
 	const { Node: node, Service: service, Check: check } = request;
 	if (service !== null) return [{ kind: "service", value: { ...service, node } }];
 	if (check !== null) return [{ kind: "check", value: check }];
 
+	// A registration with neither a service nor a check describes the node itself.
 	const { Locality: locality } = request;
+	const optionalLocality = locality === undefined ? {} : { locality };
 	return [
 		{
 			kind: "node",
@@ -25,7 +27,7 @@ export function catalogRecords(request: Infer<typeof registerRequest>): readonly
 				datacenter: request.Datacenter,
 				taggedAddresses: request.TaggedAddresses,
 				meta: request.NodeMeta,
-				...(locality === undefined ? {} : { locality }),
+				...optionalLocality,
 				createIndex: request.CreateIndex,
 				modifyIndex: request.ModifyIndex,
 			},

@@ -9,12 +9,13 @@ import { writeConsulState } from "./write-consul-state.ts";
 /** A snapshot that Consul can restore. */
 export interface ConsulArchive {
 	readonly archive: AsyncIterable<Uint8Array>;
-	/** The kinds of records that Consul does not support, with their counts. */
+	/** The kinds of records that were omitted because Consul does not support them, with their counts. */
 	readonly leftOut: ReadonlyMap<string, number>;
 }
 
 /**
- * Converts a disco snapshot to a Consul snapshot. See `writeConsulState` for `beforeJoin`. Fails with
+ * Converts a disco snapshot to a Consul snapshot. Set `beforeJoin` if it will be restored before the client agents have
+ * joined the Consul cluster, so that Consul does not remove their nodes (see `writeConsulState`). Fails with
  * `SNAPSHOT_INVALID` or `SNAPSHOT_TOO_LARGE`.
  */
 export async function convertToConsulArchive(

@@ -47,7 +47,7 @@ const readers: Readonly<Record<number, ReadRecords>> = {
 	7: recordReader(queryMsgpack, (value) => [{ kind: "query", value }]),
 	9: recordReader(autopilotMsgpack, (value) => [{ kind: "autopilot", value }]),
 	17: recordReader(tokenMsgpack, (token) => {
-		// Tokens from before Consul 1.4 have no accessor ID.
+		// Skip legacy tokens from before Consul 1.4, which have no accessor ID.
 		return token.accessorId === "" ? [] : [{ kind: "acl-token", value: storedToken(token) }];
 	}),
 	19: recordReader(policyMsgpack, (policy) => [{ kind: "acl-policy", value: withoutHash(policy) }]),
@@ -56,7 +56,11 @@ const readers: Readonly<Record<number, ReadRecords>> = {
 	27: recordReader(authMethodMsgpack, (method) => [{ kind: "acl-auth-method", value: method }]),
 };
 
+/**
+ * Consul's state consists of this header, followed by the records. Each record is a type byte and a MessagePack value.
+ */
 const header = struct({ LastIndex: u64 });
+/** The type byte of an index row, which holds the index of the last change to a table, node or service. */
 const indexType = 16;
 const indexRow = struct({ Key: string, Value: u64 });
 
@@ -65,6 +69,7 @@ const indexRow = struct({ Key: string, Value: u64 });
  * never does.
  */
 export function isConsulState(state: Uint8Array): boolean {
+	// The first byte of a small MessagePack map is 0x80 to 0x8f.
 	return ((state[0] ?? 0) & 0xf0) === 0x80;
 }
 
@@ -96,6 +101,7 @@ export function* convertConsulState(
 			yield;
 		}
 
+		// Clear the flag bit that marks a record as safe to skip, because it is not part of the type.
 		const recordType = reader.byte() & ~consulSkippable;
 		try {
 			const readRecords = readers[recordType];
@@ -105,7 +111,7 @@ export function* convertConsulState(
 				counts.set(recordType, (counts.get(recordType) ?? 0) + 1);
 			} else {
 				for (const record of readRecords(reader)) {
-					indexes.note(record);
+					indexes.track(record);
 					add(record);
 					if (isPauseDue()) yield;
 				}

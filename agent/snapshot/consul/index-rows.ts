@@ -1,13 +1,17 @@
 import type { SnapshotRecord } from "../../state/index.ts";
 
-/** Since Consul 1.13, the rows of the local cluster have this prefix. */
+/**
+ * Since Consul 1.13, the names of the local cluster's rows have this prefix, to distinguish them from those of peers.
+ */
 const localPeerPrefix = "peer.~:";
 
 /**
- * Collects Consul's index rows, which hold the index of the last change to each table, node and service.
+ * Collects Consul's index rows, which hold the index of the last change to each table, node and service, and converts
+ * them to disco's index records.
  *
- * A client that blocks on an index from the old cluster must see the next change, so no index may be lower than before.
- * If a row is missing, the index of the whole state is used instead.
+ * No index may be lower after the conversion, because a client that is blocking on an index from the old cluster could
+ * then miss the next change. If the row for a node, a catalog table or an ACL table is missing, the snapshot's last
+ * index is used, since no row can be higher.
  */
 export class IndexRows {
 	readonly #lastIndex: number;
@@ -25,7 +29,7 @@ export class IndexRows {
 	}
 
 	/** Tracks which nodes exist and whether ACLs are in use, because both need index records of their own. */
-	note(record: SnapshotRecord): void {
+	track(record: SnapshotRecord): void {
 		if (record.kind === "node") this.#nodes.add(record.value.node.toLowerCase());
 		if (record.kind.startsWith("acl-")) this.#hasAcls = true;
 	}
@@ -76,7 +80,7 @@ export function* toIndexRows(
 	nodes: ReadonlyMap<string, { readonly node: string }>,
 ): Generator<readonly [key: string, index: number]> {
 	for (const record of records) {
-		// An index of 0 means that nothing has changed yet, and Consul has no row for it.
+		// Skip rows with index 0. It means that nothing has changed yet, and Consul stores no row in that case.
 		for (const row of rowsForRecord(record, nodes)) if (row[1] > 0) yield row;
 	}
 }
@@ -103,7 +107,7 @@ function rowsForRecord(
 		];
 	}
 
-	// Records that carry a part of the timeline only repeat the indexes.
+	// Records that carry a part of the timeline only repeat the first `indexes` record, so they add no rows.
 	if (record.kind !== "indexes" || record.value.timeline !== undefined) return [];
 
 	const { catalog, kv, sessions, queries, coordinates } = record.value;
@@ -123,7 +127,9 @@ function rowsForRecord(
 	];
 }
 
-/** Returns a row under both of its names: Consul reads the first before version 1.13, and the second from then on. */
+/**
+ * Returns a row under two names, because Consul reads the plain name before version 1.13 and the prefixed name since.
+ */
 function forEveryVersion(name: string, index: number): readonly (readonly [string, number])[] {
 	return [
 		[name, index],

@@ -45,7 +45,7 @@ const pieceSizeBytes = 64 * 1024;
 const noBytes = new Uint8Array();
 const serverServiceId = "consul";
 const memberCheckId = "serfHealth";
-/** Kinds of records that Consul derives itself, or that only say when another record changed. */
+/** Kinds of records that only hold the index at which other records last changed. They become Consul's index rows. */
 const derivedKinds: ReadonlySet<SnapshotRecord["kind"]> = new Set([
 	"indexes",
 	"node-indexes",
@@ -57,9 +57,10 @@ const derivedKinds: ReadonlySet<SnapshotRecord["kind"]> = new Set([
  * Converts disco's records to the state of a Consul 1.14 snapshot, and yields it in pieces. `records` may be in any
  * order. Kinds of records that Consul does not support are counted in `leftOut`.
  *
- * `beforeJoin` omits the `serfHealth` check of live client agents. Once a minute, Consul's leader removes the nodes
- * that have this check but are not in its gossip pool, together with their sessions. Without the check, the nodes stay
- * until they join, and the check is then added again.
+ * Set `beforeJoin` if the snapshot will be restored before the client agents have joined the Consul cluster. It omits
+ * the `serfHealth` check of live client agents. Once a minute, Consul's leader removes the nodes that have this check
+ * but are not in its gossip pool, together with their sessions. Without the check, the nodes stay until they join, and
+ * the check is then added again.
  */
 export function* writeConsulState(
 	records: Iterable<SnapshotRecord>,
@@ -71,7 +72,10 @@ export function* writeConsulState(
 	header.write(writer, { LastIndex: lastIndex });
 
 	const nodes = new Map<string, NodeRecord>();
-	/** These are written later, because a service must follow its node, and a check must follow its service. */
+	/**
+	 * Services, checks and indexes are written after the first pass, because Consul needs a service to follow its node,
+	 * and a check to follow its service.
+	 */
 	const services: ServiceRecord[] = [];
 	const checks: CheckRecord[] = [];
 	const indexes: SnapshotRecord[] = [];
@@ -152,11 +156,15 @@ function writeStandalone<K extends Kind>({ kind, value }: { kind: K; value: Reco
 	return writeValue !== undefined;
 }
 
-/** Returns a link with an empty name, because Consul looks up the name when it reads the record. */
+/**
+ * Returns a reference to a policy or role. The name can stay empty, because Consul looks it up when it reads the
+ * record.
+ */
 function linkTo(id: string) {
 	return { id, name: "" };
 }
 
+/** Replaces the policy IDs of a role or token with the ID and name pairs that Consul stores. */
 function withLinks<Record extends AclRoleRecord | AclTokenRecord>(record: Record) {
 	return { ...record, policies: record.policies.map(linkTo) };
 }

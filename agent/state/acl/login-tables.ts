@@ -11,7 +11,7 @@ import type {
 	AclBindingRuleRecord,
 } from "./records.ts";
 
-/** Stores records under a single case-insensitive key, which never changes. */
+/** Stores each record under one case-insensitive key, such as its name or ID, which never changes. */
 class KeyedTable<Content, Value extends Content & Indexed> {
 	protected readonly table: ListedTable<Value>;
 	readonly #getKey: (content: Content) => string;
@@ -63,14 +63,14 @@ class KeyedTable<Content, Value extends Content & Indexed> {
 	}
 }
 
-/** Auth methods by name. */
+/** Stores auth methods by name. */
 export class AclAuthMethodTable extends KeyedTable<AclAuthMethodContent, AclAuthMethodRecord> {
 	constructor(watches: Watches, journal: Journal) {
 		super("aclAuthMethods", ({ name }) => name, watches, journal);
 	}
 }
 
-/** Binding rules by ID. */
+/** Stores binding rules by ID. */
 export class AclBindingRuleTable extends KeyedTable<AclBindingRuleContent, AclBindingRuleRecord> {
 	constructor(watches: Watches, journal: Journal) {
 		super("aclBindingRules", ({ id }) => id, watches, journal);

@@ -1,6 +1,6 @@
 import type { Indexed } from "../records.ts";
 
-/** Limits rules to some datacenters; empty for all. */
+/** The datacenters in which the permissions apply. An empty list means all datacenters. */
 type Datacenters = readonly string[];
 
 /** The permissions that both tokens and roles can have. */
@@ -9,7 +9,10 @@ export interface AclGrants {
 	readonly policies: readonly string[];
 	readonly serviceIdentities: readonly { readonly service: string; readonly datacenters: Datacenters }[];
 	readonly nodeIdentities: readonly { readonly node: string; readonly datacenter: string }[];
-	/** `name` is the value of the template's variable, or empty if it has no variable. */
+	/**
+	 * Policies that are generated from a template. `name` is the value of the template's variable, or empty if the
+	 * template has no variable.
+	 */
 	readonly templatedPolicies: readonly {
 		readonly template: string;
 		readonly name: string;
@@ -23,7 +26,7 @@ export interface AclPolicyContent {
 	/** Unique and case-insensitive. */
 	readonly name: string;
 	readonly description: string;
-	/** The rules as they were written. They are parsed before they are stored. */
+	/** The rules as the client wrote them. They were validated by parsing before they were stored. */
 	readonly rules: string;
 	readonly datacenters: Datacenters;
 }
@@ -83,7 +86,9 @@ export interface AclBindingRuleContent {
 	readonly selector: string;
 	/** `service`, `node`, `role`, `policy` or `templated-policy`. */
 	readonly bindType: string;
-	/** May contain `${value.NAME}`. */
+	/**
+	 * The name of the service, node, role, policy or template that is granted. `${value.NAME}` is replaced with a claim.
+	 */
 	readonly bindName: string;
 	/** The template's variable, for `templated-policy`. */
 	readonly bindVariable: string;
@@ -93,8 +98,8 @@ export interface AclAuthMethodRecord extends AclAuthMethodContent, Indexed {}
 export interface AclBindingRuleRecord extends AclBindingRuleContent, Indexed {}
 
 /**
- * One step of an ACL change. Either all steps of a change are applied, or none of them. Steps are stored in the log, so
- * a new kind of step, which older versions cannot read, needs its own command number.
+ * One step of an ACL change. Either all steps of a change are applied, or none of them. Steps are stored in the Raft
+ * log. Older versions cannot read a new kind of step, so any new kind must be written under a new command number.
  */
 export type AclChange =
 	| { readonly kind: "policy-set"; readonly policy: AclPolicyContent }

@@ -21,8 +21,8 @@ export interface AclResolved extends Omit<AclGrants, "policies"> {
 }
 
 /**
- * A datacenter's policies, roles, tokens and login settings. Links to deleted policies and roles stay in the records
- * but grant nothing.
+ * A datacenter's policies, roles, tokens and login settings. When a policy or role is deleted, tokens and roles keep
+ * their references to it, but those references grant nothing.
  */
 export class AclTables {
 	readonly policies: AclNamedTable<AclPolicyRecord>;
@@ -67,7 +67,7 @@ export class AclTables {
 
 	/**
 	 * Creates the first management token. This works only once, unless an operator passes the index of the last bootstrap
-	 * as `resetIndex` (0: not given). Fails with `ACL_BOOTSTRAP_DONE` or `ACL_BOOTSTRAP_INDEX`.
+	 * as `resetIndex` (otherwise 0). Fails with `ACL_BOOTSTRAP_DONE` or `ACL_BOOTSTRAP_INDEX`.
 	 */
 	bootstrap(index: number, token: AclTokenContent, resetIndex: number): void {
 		const before = this.#bootstrapIndex;
@@ -81,15 +81,19 @@ export class AclTables {
 			);
 		}
 
-		assert(this.tokens.set(index, token, 0), "the bootstrap token must have a new accessor ID");
-		this.#journal.note(() => {
+		// An expected index of 0 means that the token must not exist yet.
+		const isCreated = this.tokens.set(index, token, 0);
+		assert(isCreated, "the bootstrap token must have a new accessor ID");
+
+		this.#journal.onRollback(() => {
 			this.#bootstrapIndex = before;
 		});
 		this.#bootstrapIndex = index;
 	}
 
 	/**
-	 * Applies one step of a change. Returns false if its condition is not met, and passes on the errors of the tables.
+	 * Applies one step of a change. Returns false if its condition is not met. Errors thrown by the tables propagate to
+	 * the caller.
 	 */
 	apply(index: number, change: AclChange): boolean {
 		switch (change.kind) {
@@ -142,8 +146,8 @@ export class AclTables {
 	}
 
 	/**
-	 * Returns the records for a snapshot. A datacenter that never used ACLs returns no records, so that older versions
-	 * can read its snapshots.
+	 * Returns the records for a snapshot. If the datacenter has never used ACLs, there are no records at all, so that
+	 * older versions without ACL support can read its snapshots.
 	 */
 	snapshot(): Iterable<AclSnapshotRecord> {
 		const policies = this.policies.snapshot();
@@ -187,8 +191,9 @@ export class AclTables {
 	}
 
 	/**
-	 * Marks restored tables as bootstrapped if the tables that they replace were, so that restoring a snapshot does not
-	 * let anyone create a management token.
+	 * Carries over the bootstrap index from the tables that a restore replaces, unless the snapshot has its own.
+	 * Otherwise, restoring a snapshot from before the bootstrap would let anyone bootstrap again and obtain a management
+	 * token.
 	 */
 	keepBootstrap(index: number): void {
 		if (this.#bootstrapIndex === 0) this.#bootstrapIndex = index;

@@ -11,12 +11,12 @@ import type { AclTokenContent, AclTokenRecord } from "./records.ts";
 /** Returns the hash under which a token is indexed, so that lookups never compare secrets. */
 export type HashSecret = (secret: string) => string;
 
-/** Tokens by accessor ID. */
+/** Stores tokens by accessor ID. */
 export class AclTokenTable {
 	readonly #table: ListedTable<AclTokenRecord>;
 	readonly #hash: HashSecret;
 
-	// Derived from the records.
+	// Secondary indexes, derived from the records.
 	/** Maps the hash of a secret to the token's key in the table. */
 	readonly #keys: OrderedMap<string>;
 	/** The tokens' keys in the table, sorted by expiry time, then accessor ID. */
@@ -56,6 +56,7 @@ export class AclTokenTable {
 	/** Returns at most `countMax` expired tokens, oldest first. */
 	expired(nowMs: number, countMax: number): readonly AclTokenRecord[] {
 		const found: AclTokenRecord[] = [];
+		// The index is sorted by expiry time, so stop (return false) at the first token that is still valid.
 		this.#expiring.forEachPrefixed("", (key) => {
 			const token = this.#table.get(key);
 			if (token?.expiresMs === undefined || token.expiresMs > nowMs || found.length === countMax) return false;

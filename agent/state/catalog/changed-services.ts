@@ -5,16 +5,19 @@ import type { ServiceRecord } from "../records.ts";
 import type { CatalogTables, ServiceIndex } from "./tables.ts";
 
 /**
- * Caches the entries of each service. They never go stale, because each change gives the service a new index record.
+ * Caches the entries of each service, keyed by its index record. The entries never go stale, because each change to the
+ * service replaces that record with a new object.
  */
 const entryCache = new WeakMap<ServiceIndex, readonly ChangedService[]>();
 
 /**
- * Returns the services that have changed since the index `since`. If any service has lost its last instance, it returns
- * all services, because the catalog does not keep the names of removed services. A service that changes between two
- * steps also appears in the next result.
+ * Returns the services that have changed since the index `since`. If any service has lost its last instance since then,
+ * it returns all services and sets `IsWhole`. The catalog does not keep the names of removed services, so the client
+ * can detect a removal only from a complete list. A service that changes while this function is paused also appears in
+ * the next result.
  */
 export function* changedServices(tables: CatalogTables, since: number): Steps<ServiceChanges> {
+	// `extinction` is the latest index at which any service lost its last instance.
 	const IsWhole = since === 0 || tables.indexes.extinction > since;
 	const changed: ServiceIndex[] = [];
 	for (const each of tables.allServiceIndexes()) if (IsWhole || each.index > since) changed.push(each);

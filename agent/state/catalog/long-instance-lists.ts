@@ -14,7 +14,7 @@ export interface InstanceTables {
 	readonly nodes: OrderedMap<NodeRecord>;
 	/** Keyed by service name, node, service ID. */
 	readonly instances: OrderedMap<ServiceRecord>;
-	/** The checks without a service, keyed by node, an empty service ID, check ID. */
+	/** The node checks, which belong to no service. Keyed by node, an empty service ID, and check ID. */
 	readonly nodeChecks: OrderedMap<CheckRecord>;
 	/** Keyed by node, service ID, check ID. */
 	readonly serviceChecks: OrderedMap<CheckRecord>;
@@ -37,8 +37,8 @@ export function buildInstance(
 }
 
 /**
- * Reads services with many instances in steps. It builds only one list per service at a time, however often the service
- * changes.
+ * Reads services with many instances in steps, so that the event loop is not blocked. Concurrent readers share the
+ * work: at most one list per service is being built at any time, however often the service changes.
  */
 export class LongInstanceLists {
 	readonly #tables: InstanceTables;
@@ -48,14 +48,17 @@ export class LongInstanceLists {
 		this.#tables = tables;
 	}
 
+	/** Returns whether a service has too many instances to read in a single step. */
 	isLong(name: string): boolean {
 		const range = { after: undefined, countMax: shortListMax };
+		// `visitSome` returns a key only if more instances follow.
 		return this.#tables.instances.visitSome(compositeKey(foldCase(name)), range, () => undefined) !== undefined;
 	}
 
 	/**
-	 * Returns the instances as they were at the first step. `index` is the service's current index. If an older list is
-	 * still being built, it finishes that list and returns undefined, and the caller must try again.
+	 * Returns the instances as they were at the first step. `index` is the service's current index. If a list for an
+	 * older index is still being built, this helps to finish that list and returns undefined, and the caller must try
+	 * again.
 	 */
 	*read(name: string, index: number): Steps<InstanceRecord[] | undefined> {
 		const prefix = compositeKey(foldCase(name));
@@ -64,7 +67,8 @@ export class LongInstanceLists {
 		this.#inFlight.set(prefix, inFlight);
 
 		try {
-			// One change can wake thousands of readers. Yield first, so that they do not all run a step in the same turn.
+			// One change can wake thousands of readers. Yield first, so that they do not all run a step in the same iteration
+			// of the event loop.
 			if (isJoining) yield;
 			const list = yield* inFlight.list();
 			return inFlight.index === index ? list : undefined;
@@ -75,6 +79,7 @@ export class LongInstanceLists {
 
 	*#collect(prefix: string): Steps<InstanceRecord[]> {
 		const { nodes, instances, nodeChecks, serviceChecks } = this.#tables;
+		// Read from copies, which are cheap, so that writes between the steps do not affect the list.
 		const copy = {
 			nodes: nodes.clone(),
 			instances: instances.clone(),

@@ -1,9 +1,11 @@
 import type { NodeInfoRecord } from "../records.ts";
 import type { NodeIndexes } from "./tables.ts";
 
+/** The catalog data from which the list is built. */
 interface Source {
 	/** The newest index of the catalog. */
 	readonly index: number;
+	/** The number of nodes in the catalog. */
 	readonly count: number;
 	/** Returns the indexes of all nodes, ordered by name. */
 	readonly indexes: () => Iterable<NodeIndexes>;
@@ -13,10 +15,11 @@ interface Source {
 }
 
 /**
- * Caches every node with its services and checks, ordered by name. Like `ServiceLists`, it reloads only the nodes that
- * have a newer index.
+ * Caches every node with its services and checks, ordered by name. After a change, it reloads only the nodes whose
+ * indexes are newer than the cached list.
  */
 export class NodeList {
+	/** The catalog's index when `#all` was built. */
 	#index = 0;
 	#all: readonly NodeInfoRecord[] = Object.freeze([]);
 	/** Maps a node's lowercase name to its position in `#all`. */
@@ -30,6 +33,7 @@ export class NodeList {
 		return changed;
 	}
 
+	/** Returns the up-to-date list, reusing the cached entries of unchanged nodes. */
 	read({ index, count, indexes, names, getInfo }: Source): readonly NodeInfoRecord[] {
 		if (index === this.#index) return this.#all;
 
@@ -47,10 +51,12 @@ export class NodeList {
 		this.#index = index;
 		if (all.length === count) {
 			this.#all = Object.freeze(all);
-			if (order.length !== this.#positions.size || order.some((node, at) => this.#positions.get(node) !== at))
-				this.#positions = new Map(order.map((node, at) => [node, at]));
+			const hasOrderChanged =
+				order.length !== this.#positions.size || order.some((node, at) => this.#positions.get(node) !== at);
+			if (hasOrderChanged) this.#positions = new Map(order.map((node, at) => [node, at]));
 		} else {
-			// Some nodes have no index record, because they come from an older version's snapshot, so reload all nodes.
+			// The loop missed some nodes. Nodes from an older version's snapshot have no index record, so reload all nodes by
+			// name.
 			this.#all = Object.freeze(names().flatMap((node) => getInfo(node) ?? []));
 			this.#positions = new Map();
 		}

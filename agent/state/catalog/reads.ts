@@ -29,15 +29,17 @@ const cachedRecordsMax = 1_000_000;
 /** Number of checks that are read in one step, which takes about a millisecond. */
 const checksPerStep = 2_048;
 /**
- * Up to this many failing checks are read from their own index in a single step, which is faster than scanning all
- * checks.
+ * If at most this many checks are failing, they are read in a single step from the map of failing checks, which is
+ * faster than scanning all checks.
  */
 const failingInOneStepMax = 16_384;
-/** Lists are prepared in steps if more services or nodes than this have changed. */
+/** If more services or nodes than this have changed, they are preloaded in steps before the result is built. */
 const preparedNamesMin = 64;
-/** With more services than this, finding the changed ones and building the result are separate steps. */
+/**
+ * In a catalog with more services than this, even finding the changed ones fills a step, so any change is preloaded.
+ */
 const namesPerStep = 2_048;
-/** Number of instances or checks that are prepared in one step, which takes about a millisecond. */
+/** Number of instances or checks that are preloaded in one step, which takes about a millisecond. */
 const preparedPerStep = 512;
 
 const emptyList: readonly never[] = Object.freeze([]);
@@ -46,6 +48,10 @@ const noMeta: StringMap = Object.freeze({});
 /**
  * Serves reads of the catalog. A result's index advances whenever the result changes, so a cached result is valid as
  * long as its index is current.
+ *
+ * Reads that can take a long time are generators (`Steps`), which yield about once per millisecond so that other work
+ * can run. Lists of all services or nodes first preload the changed entries into the cache in such steps, and then
+ * assemble the result in one step, which keeps it consistent.
  */
 export class CatalogReads {
 	readonly #tables: CatalogTables;
@@ -54,7 +60,7 @@ export class CatalogReads {
 	readonly #longLists: LongInstanceLists;
 	readonly #services = new ServiceLists();
 	readonly #nodes = new NodeList();
-	/** Each result weighs 1 plus the number of its records. */
+	/** The cached results. For the size limit, each result counts as 1 plus the number of its records. */
 	readonly #cache = new BoundedMap<string, { readonly index: number; readonly value: unknown }>({
 		weightMax: cachedRecordsMax,
 	});
@@ -97,6 +103,7 @@ export class CatalogReads {
 		return this.#cached(`services ${metaKey(meta)}`, index, () => {
 			const serviceTags = this.#tagsFor(meta);
 			const value = serviceTags.read();
+			// Store the tags again, so that their weight in the cache matches their current size.
 			this.#cache.set(tagsKey(meta), { index: 0, value: serviceTags }, value.length + 1);
 			return { value, recordCount: value.length };
 		});
@@ -108,15 +115,18 @@ export class CatalogReads {
 
 		for (;;) {
 			const index = this.#tables.serviceIndex(name);
-			// Use `peek`, because updating the eviction order would cost more than reading an evicted service again.
+			// Use `peek`, which does not mark the entry as recently used. Doing that on every read would cost more than
+			// occasionally rebuilding an evicted entry.
 			const cached = this.#cache.peek(cacheKey);
 			if (cached !== undefined && cached.index === index)
 				return { index: atLeastOne(index), value: cached.value as readonly InstanceRecord[] };
 			if (index === undefined || !this.#longLists.isLong(name)) return this.#readInstancesInOneStep(name, watchSet);
 
 			const found = yield* this.#longLists.read(name, index);
+			// No list means that we joined a read of an older version of the service, so start over.
 			if (found === undefined) continue;
 
+			// If the service changed during the read, return the list with its old index, but do not cache it.
 			const isCurrent = this.#tables.serviceIndex(name) === index;
 			return isCurrent ? this.#cachedList(cacheKey, index, () => found) : { index, value: Object.freeze(found) };
 		}
@@ -172,6 +182,7 @@ export class CatalogReads {
 	*serviceChanges(since: number, watchSet?: WatchSet): Steps<QueryResult<ServiceChanges>> {
 		this.#watchAll(watchSet);
 		const index = atLeastOne(this.#newestIndex());
+		// If the client's index is ahead of the catalog's, it cannot be compared, so return all services.
 		return { index, value: yield* changedServices(this.#tables, since > index ? 0 : since) };
 	}
 
@@ -213,7 +224,8 @@ export class CatalogReads {
 				? { index: atLeastOne(this.#tables.indexes.checks), value: emptyList }
 				: this.#cachedList(`node-checks ${foldCase(name)}`, index, () => this.#tables.checksOfNode(name));
 
-		// If the node has no checks, removing it advances the index.
+		// An empty result has the index of the whole checks table, or falls back to it when the node is removed. Either
+		// way, its index can advance without a change to this node's checks.
 		if (found.value.length === 0) markIndexAsShared(watchSet);
 		return found;
 	}
@@ -254,8 +266,8 @@ export class CatalogReads {
 	}
 
 	/**
-	 * Returns the checks with the given status. A large number of checks is read in steps, from a copy taken at the first
-	 * step.
+	 * Returns the checks with the given status. If there are many checks, they are read in steps, from a copy taken at
+	 * the first step.
 	 */
 	*checksInState(
 		status: string,
@@ -288,6 +300,7 @@ export class CatalogReads {
 			return result;
 		}
 
+		// Otherwise, scan all checks in steps.
 		const { position } = checkLists;
 		// Collect the matching nodes now, because they can change between steps.
 		const nodes = isFiltered ? new Set(this.nodes(undefined, meta).value.map(({ node }) => foldCase(node))) : undefined;
@@ -319,6 +332,7 @@ export class CatalogReads {
 		return found;
 	}
 
+	/** Adds the watches for a query by status, and returns its cache key, current index and filter. */
 	#buildChecksQuery(status: string, watchSet: WatchSet | undefined, meta: StringMap) {
 		watchSet?.addTable(this.#watches, "checks");
 		const isFiltered = Object.keys(meta).length > 0;
@@ -329,12 +343,12 @@ export class CatalogReads {
 		// Cache the comparison, because a catalog has many checks but few distinct statuses.
 		const isWanted = new Map<string, boolean>();
 		const hasStatus = (check: CheckRecord) => {
-			let found = isWanted.get(check.status);
-			if (found === undefined) {
-				found = status === "any" || check.status.toLowerCase() === wanted;
-				isWanted.set(check.status, found);
+			let isMatch = isWanted.get(check.status);
+			if (isMatch === undefined) {
+				isMatch = status === "any" || check.status.toLowerCase() === wanted;
+				isWanted.set(check.status, isMatch);
 			}
-			return found;
+			return isMatch;
 		};
 
 		return {
@@ -352,10 +366,11 @@ export class CatalogReads {
 		);
 	}
 
-	/** Calls `prepareAll`, unless the read is fast enough without it. */
+	/** Preloads the changed names in steps, unless there are so few that the read is fast enough without it. */
 	*#prepare(names: readonly string[], prepare: (name: string) => number): Steps<void> {
 		const isLarge = this.#tables.serviceCount > namesPerStep;
-		if (names.length > (isLarge ? 0 : preparedNamesMin)) yield* prepareAll(names, prepare);
+		const threshold = isLarge ? 0 : preparedNamesMin;
+		if (names.length > threshold) yield* prepareAll(names, prepare);
 	}
 
 	#watchServices(watchSet: WatchSet | undefined, meta: StringMap): void {
@@ -379,8 +394,8 @@ export class CatalogReads {
 	}
 
 	/**
-	 * Returns the object that caches the tags of all services. It tracks changes by itself, so it is cached without an
-	 * index.
+	 * Returns the object that caches the tags of all services. It tracks changes by itself and never goes stale, so it is
+	 * cached under the fixed index 0.
 	 */
 	#tagsFor(meta: StringMap): ServiceTags {
 		const cached = this.#cachedAt(tagsKey(meta), 0) as ServiceTags | undefined;
@@ -432,6 +447,7 @@ export class CatalogReads {
 		return cached?.index === index ? cached.value : undefined;
 	}
 
+	/** Returns the result that is cached for this index, or computes and caches it. */
 	#cached<Value>(
 		cacheKey: string,
 		index: number,
@@ -448,8 +464,8 @@ export class CatalogReads {
 }
 
 /**
- * Calls `prepare` for each name, in steps. `prepare` does work ahead of the following read, and returns the number of
- * records that it visited.
+ * Calls `preload` for each name, in steps. `preload` fills the cache for the read that follows, and returns the number
+ * of records that it visited.
  */
 function* prepareAll(names: readonly string[], prepare: (name: string) => number): Steps<void> {
 	let count = 0;
@@ -460,7 +476,7 @@ function* prepareAll(names: readonly string[], prepare: (name: string) => number
 		yield;
 	}
 
-	// Building the result is a separate step.
+	// Yield once more, so that the caller builds the result in a step of its own.
 	yield;
 }
 

@@ -5,6 +5,7 @@ import type { ServiceIndex } from "./tables.ts";
 
 type Instances = readonly InstanceRecord[];
 
+/** The catalog data from which the lists are built. */
 interface Source {
 	/** The newest index of the catalog. */
 	readonly index: number;
@@ -20,7 +21,9 @@ interface Source {
  * that have a newer index, because catalogs with thousands of services change many times per second.
  */
 export class ServiceLists {
+	/** The catalog's index when `#all` was built. */
 	#index = 0;
+	/** The services whose lists were already outdated at that time. */
 	#outdated: ReadonlySet<string> = new Set();
 	#all: readonly Instances[] = Object.freeze([]);
 	/** Maps a service's lowercase name to one list for each capitalization of that name. */
@@ -36,6 +39,10 @@ export class ServiceLists {
 		return changed;
 	}
 
+	/**
+	 * Returns the up-to-date lists. It replaces the lists of changed services in place if possible, and sorts everything
+	 * again only if names were added or removed.
+	 */
 	read(source: Source): readonly Instances[] {
 		if (source.index === this.#index && this.#outdated.size === 0) return this.#all;
 
@@ -51,13 +58,14 @@ export class ServiceLists {
 
 			const at = this.#positions.get(service);
 			const [list] = lists;
-			if (at !== undefined && list !== undefined && lists.length === 1 && serviceName(list) === serviceName(all[at]))
-				all[at] = list;
+			const isOnlyList = list !== undefined && lists.length === 1;
+			if (at !== undefined && isOnlyList && serviceName(list) === serviceName(all[at])) all[at] = list;
 			else isInPlace = false;
 		}
 
 		this.#index = source.index;
 		this.#outdated = source.outdated;
+		// If the counts differ, `#byName` still contains a service that has been removed.
 		if (isInPlace && count === this.#byName.size) this.#all = Object.freeze(all);
 		else this.#rebuild(source.services());
 		return this.#all;

@@ -8,6 +8,7 @@ import type { ServiceIndex } from "./tables.ts";
 /** With more changes than this, sorting the whole list is faster than patching a copy. */
 const patchedMax = 512;
 
+/** The catalog data from which the list is built. */
 interface Source {
 	/** The lowercase names of the recently changed services. */
 	readonly changes: RecentChanges;
@@ -19,8 +20,8 @@ interface Source {
 }
 
 /**
- * A service's tags, and its index at the time they were read. There is one entry for each capitalization of the name,
- * so nearly always just one.
+ * A service's tags, and its index at the time they were read. `entries` has one element for each capitalization of the
+ * service's name, so nearly always just one.
  */
 interface CachedTags {
 	readonly index: number;
@@ -35,7 +36,7 @@ export class ServiceTags {
 	#all: readonly TaggedService[] = Object.freeze([]);
 	/** The entries that differ from those in `#all`, keyed by sort key. Undefined marks a removed entry. */
 	#patches = new Map<string, TaggedService | undefined>();
-	/** The position of the newest change that `#cache` contains; undefined before the first `read`. */
+	/** The position in `Source.changes` up to which `#cache` is current; undefined before the first `read`. */
 	#position: number | undefined;
 
 	constructor(source: Source) {
@@ -53,6 +54,7 @@ export class ServiceTags {
 		const recent = this.#position === undefined ? undefined : changes.since(this.#position);
 		if (recent !== undefined) return [...recent].filter((name) => this.#cache.get(name)?.index !== getIndex(name));
 
+		// This is the first read, or there were too many changes to track, so compare the index of every service.
 		const changed: string[] = [];
 		const present = new Set<string>();
 		for (const { service, index } of services()) {
@@ -69,12 +71,15 @@ export class ServiceTags {
 		const before = this.#cache.get(name)?.entries ?? [];
 		const index = getIndex(name);
 		const instances = index === undefined ? [] : getInstances(name);
+		// Reuse the cached entries that have not changed, so that they can be compared by identity below.
 		const entries = collectTags(instances).map((entry) => before.find((known) => isSame(known, entry)) ?? entry);
 
 		if (index === undefined) this.#cache.delete(name);
 		else this.#cache.set(name, { index, entries });
 
-		if (entries.length === before.length && entries.every((entry) => before.includes(entry))) return instances.length;
+		const isUnchanged = entries.length === before.length && entries.every((entry) => before.includes(entry));
+		if (isUnchanged) return instances.length;
+
 		for (const [service] of before) this.#patches.set(byteOrderKey(service), undefined);
 		for (const entry of entries) this.#patches.set(byteOrderKey(entry[0]), entry);
 		return instances.length;
@@ -96,6 +101,7 @@ export class ServiceTags {
 	}
 }
 
+/** Returns the distinct tags of the instances, with one entry for each capitalization of the service's name. */
 function collectTags(instances: readonly ServiceRecord[]): readonly TaggedService[] {
 	const tagsByName = new Map<string, Set<string>>();
 	for (const { service, tags } of instances) {

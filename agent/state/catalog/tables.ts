@@ -12,8 +12,8 @@ import type { TableName, Watches } from "../watches.ts";
 import type { InstanceTables } from "./long-instance-lists.ts";
 
 /**
- * The log index of the last change to each table (0: never). `extinction` is the latest index at which any service lost
- * its last instance.
+ * The log index of the last change to each table (0: never). `extinction` (Consul's term) is the latest index at which
+ * any service lost its last instance.
  */
 export interface CatalogIndexes {
 	readonly nodes: number;
@@ -46,9 +46,9 @@ export interface ServiceIndex {
 }
 
 /**
- * Stores nodes, services and checks with their indexes. Every put and remove advances the indexes and wakes the waiters
- * that depend on the record, so callers should write only real changes. A service's node always exists, and so do a
- * check's node and, if it refers to one, its service.
+ * Stores nodes, services and checks, together with the log indexes at which they last changed. Every put and remove
+ * advances those indexes and wakes the blocking queries that depend on the record, so callers should write only real
+ * changes. Callers also guarantee that a service's node exists, and that a check's node and service (if any) exist.
  */
 export class CatalogTables {
 	readonly #watches: Watches;
@@ -68,15 +68,15 @@ export class CatalogTables {
 	/** Caches long lists of checks, ordered by node, then check ID. */
 	readonly checkLists = new ListCache(checkSortKey);
 
-	// Derived from the tables above.
+	// Secondary indexes, derived from the tables above.
 	readonly #nodeNamesById: OrderedMap<string>;
 	/** Keyed by service name, node, service ID. */
 	readonly #instances: OrderedMap<ServiceRecord>;
 	/** Keyed by node, service ID, check ID. */
 	readonly #serviceChecks: OrderedMap<CheckRecord>;
 	/**
-	 * The same for checks with an empty service ID. Every read of an instance searches these, which is faster in a small,
-	 * separate map.
+	 * Like `#serviceChecks`, but for node checks, whose service ID is empty. They have their own small map, because every
+	 * read of an instance has to search them.
 	 */
 	readonly #nodeChecks: OrderedMap<CheckRecord>;
 	/** Keyed by service name, node, check ID. */
@@ -169,8 +169,8 @@ export class CatalogTables {
 	}
 
 	/**
-	 * Returns the instances at an address, ordered like `allInstances`. An instance without an address has its node's
-	 * address.
+	 * Returns the instances at an address, ordered by service name, node, service ID. For an instance without an address,
+	 * the address of its node is used.
 	 */
 	instancesAt(address: string): ServiceRecord[] {
 		const withOwnAddress = address === "" ? [] : this.#instancesByAddress.prefixed(compositeKey(address));
@@ -222,7 +222,7 @@ export class CatalogTables {
 		return this.#checksFor(serviceId).prefixed(compositeKey(foldCase(node), foldCase(serviceId)));
 	}
 
-	/** Returns the checks that have the service's name but belong to a node, ordered by node, then check ID. */
+	/** Returns the node checks whose `serviceName` is this service, ordered by node, then check ID. */
 	namedChecks(serviceName: string): CheckRecord[] {
 		return this.#namedChecks.prefixed(compositeKey(foldCase(serviceName)));
 	}
@@ -278,11 +278,13 @@ export class CatalogTables {
 
 	putService(index: number, record: ServiceRecord): void {
 		const existing = this.service(record.node, record.id);
-		// Remove the old index entries only if their keys change. Otherwise they are simply overwritten.
+		// Remove the old entries from the secondary indexes only if their keys change. Otherwise they are simply
+		// overwritten.
 		if (existing !== undefined && (existing.service !== record.service || existing.address !== record.address))
 			this.#unindexService(existing);
 		this.#indexService(deepFreeze(record));
 		this.#recordServiceChange(existing, record);
+		// If the ID now belongs to a different service name, the previous service has lost an instance.
 		if (existing !== undefined && foldCase(existing.service) !== foldCase(record.service))
 			this.#instanceRemoved(index, existing.service);
 
@@ -372,7 +374,10 @@ export class CatalogTables {
 		if (change === undefined) return;
 		this.#timeline.add(change);
 		if (before !== undefined && before.service !== after?.service) this.#touchService(before.service);
-		if (after !== undefined) this.#timeline.touch("service", after.service, true);
+		if (after !== undefined) {
+			const exists = true;
+			this.#timeline.touch("service", after.service, exists);
+		}
 	}
 
 	#recordCheckChange(before: CheckRecord | undefined, after: CheckRecord | undefined): void {
@@ -382,6 +387,7 @@ export class CatalogTables {
 		this.#timeline.add(change);
 		if (change.serviceName !== undefined) this.#touchService(change.serviceName);
 		else {
+			// A node check affects the health of the node and of every service on it.
 			const { node = "" } = change;
 			this.#timeline.touch("node", node, this.node(node) !== undefined);
 			for (const { service } of this.servicesOfNode(node)) this.#touchService(service);
@@ -400,6 +406,7 @@ export class CatalogTables {
 	}
 
 	#unindexNode(record: NodeRecord | undefined): void {
+		// Remove the entry only if the ID still maps to this node. During a rename, it already maps to the new name.
 		if (record !== undefined && this.#nodeNamesById.get(foldCase(record.id)) === foldCase(record.node))
 			this.#nodeNamesById.delete(foldCase(record.id));
 	}
@@ -442,7 +449,7 @@ export class CatalogTables {
 		const before = this.#indexes;
 		if (before[name] === index) return;
 
-		this.#journal.note(() => {
+		this.#journal.onRollback(() => {
 			this.#indexes = before;
 		});
 		const { nodes, services, checks, extinction, namedChecks } = before;
@@ -493,6 +500,10 @@ export class CatalogTables {
 		this.#watches.changed("service", service);
 	}
 
+	/**
+	 * Updates a service's index after it lost an instance. If that was its last one, the index is dropped and
+	 * `extinction` advances instead.
+	 */
 	#instanceRemoved(index: number, serviceName: string): void {
 		const service = foldCase(serviceName);
 		if (this.#instances.firstPrefixed(compositeKey(service)) !== undefined) {
@@ -507,7 +518,7 @@ export class CatalogTables {
 	}
 }
 
-/** Is notified of changes that invalidate records outside of the catalog: sessions and coordinates. */
+/** Receives the changes that invalidate records outside of the catalog, namely sessions and coordinates. */
 export interface CatalogDependents {
 	/** Called when a check becomes critical, is written again while critical, or is removed. */
 	checkLost(index: number, node: string, checkId: string): void;
@@ -549,6 +560,7 @@ function namedCheckKey(record: CheckRecord): string {
 	return compositeKey(foldCase(record.serviceName), foldCase(record.node), foldCase(record.checkId));
 }
 
+/** Returns whether this is a node check that has a service name but no service ID. */
 function isNamed({ serviceId, serviceName }: CheckRecord): boolean {
 	return serviceId === "" && serviceName !== "";
 }
@@ -558,8 +570,7 @@ function isFailing({ status }: CheckRecord): boolean {
 }
 
 function belongToSameService(a: CheckRecord, b: CheckRecord): boolean {
-	return (
-		foldCase(a.serviceId) === foldCase(b.serviceId) &&
-		(a.serviceId !== "" || foldCase(a.serviceName) === foldCase(b.serviceName))
-	);
+	if (foldCase(a.serviceId) !== foldCase(b.serviceId)) return false;
+	// Checks without a service ID can still be attached to a service by name.
+	return a.serviceId !== "" || foldCase(a.serviceName) === foldCase(b.serviceName);
 }

@@ -1,6 +1,7 @@
 import type { CatalogUsage, QueryResult } from "../records.ts";
 import type { CatalogTables } from "./tables.ts";
 
+/** The service kinds that belong to a service mesh, plus `connect-native` for services that set `Connect.Native`. */
 const meshKinds = [
 	"connect-proxy",
 	"mesh-gateway",
@@ -21,6 +22,8 @@ export function catalogUsage(catalog: CatalogTables): QueryResult<CatalogUsage> 
 		names.add(service);
 		instances++;
 		if (connect?.["Native"] === true) meshInstances["connect-native"] = (meshInstances["connect-native"] ?? 0) + 1;
+
+		// An instance is ordinary if it has no mesh kind and is not the servers' own service, `consul`.
 		const kindCount = meshInstances[kind];
 		if (kindCount !== undefined) meshInstances[kind] = kindCount + 1;
 		else if (service !== "consul") ordinaryInstances++;

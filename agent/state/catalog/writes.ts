@@ -14,11 +14,11 @@ import type { CatalogTables } from "./tables.ts";
 /** The check that shows whether gossip considers a node's agent alive. */
 const aliveCheckId = "serfHealth";
 
-/** The fields that a service record has in addition to its content. */
+/** The fields that are ignored when services are compared, because only the stored record has them. */
 const ignoredInService: ReadonlySet<string> = new Set(["node", "createIndex", "modifyIndex"]);
 /**
- * The fields that are ignored when checks are compared. They include those that define how a check runs, because Consul
- * also ignores a change to only these.
+ * The fields that are ignored when checks are compared. `ensureCheck` compares the service's name and tags separately.
+ * The fields that define how a check runs are ignored because Consul does not store an update that changes only them.
  */
 const ignoredInCheck: ReadonlySet<string> = new Set([
 	...ignoredInService,
@@ -37,7 +37,8 @@ export function register(tables: CatalogTables, index: number, registration: Reg
 	const byName = tables.node(registration.node);
 	const byId = tables.nodeById(registration.id);
 	const renamed = byId !== undefined && foldCase(byId.node) !== foldCase(registration.node) ? byId : undefined;
-	assertNameFree(tables, registration, byName, renamed !== undefined);
+	const isRenaming = renamed !== undefined;
+	assertNameFree(tables, registration, byName, isRenaming);
 	assertServicesKnown(tables, registration, renamed);
 
 	if (renamed !== undefined) renameNode(tables, index, renamed, registration);
@@ -72,6 +73,7 @@ function assertNameFree(
 ): void {
 	if (id === "" || holder === undefined) return;
 	const isSameNode = foldCase(holder.id) === foldCase(id);
+	// A node that was registered without an ID may be given one later.
 	const isGainingId = holder.id === "" && !renaming;
 	if (isSameNode || isGainingId) return;
 
@@ -84,6 +86,7 @@ function assertNameFree(
 	);
 }
 
+/** Fails if a check refers to a service that is neither part of the registration nor already on the node. */
 function assertServicesKnown(tables: CatalogTables, registration: Registration, renamed: NodeRecord | undefined): void {
 	// Unlike elsewhere, the service ID is case-sensitive here, as it is in Consul.
 	const has = (node: string, id: string) => tables.service(node, id)?.id === id;
@@ -147,7 +150,9 @@ export function ensureService(tables: CatalogTables, index: number, node: string
 	putService(tables, index, Object.assign({}, content, added));
 }
 
-/** Writes a service. If its ID now has a different service name, its checks are updated to that name. */
+/**
+ * Writes a service. If this changes the service name of an existing instance, its checks are updated to the new name.
+ */
 function putService(tables: CatalogTables, index: number, record: ServiceRecord): void {
 	const existing = tables.service(record.node, record.id);
 	tables.putService(index, record);

@@ -16,18 +16,23 @@ export const historyRevisionsMax = 100_000;
 export const historyBytesMax = 64 * 1024 * 1024;
 
 /**
- * Keeps the revisions of keys whose prefix has a rule. Other keys cost nothing. When a key without revisions changes,
- * its state before the change is kept, too, so that the last change to any key can be reverted.
+ * Keeps the revisions of the keys that match a history rule. Other keys cost nothing. When a key without revisions
+ * changes, its state before the change is kept, too, so that the last change to any key can be reverted.
+ *
+ * A large recursive delete has too many keys to record at once, so it is queued and added gradually by `catchUp`. Later
+ * changes queue up behind it, to preserve the order.
  */
 export class KvHistory {
 	readonly #journal: Journal;
-	/** The revisions of each key, oldest first. Writes replace the lists. */
+	/** The revisions of each key, oldest first. A list is never modified; a write replaces it. */
 	readonly #revisions: OrderedMap<readonly KvRevision[]>;
+	/** The revisions of all keys, oldest first. Determines which ones are dropped when a limit is exceeded. */
 	readonly #ages: RevisionAges;
-	/** Large recursive deletes that are not in the lists yet, and all changes that came after them. */
+	/** Large recursive deletes that have not been added to `#revisions` yet, and all changes that came after them. */
 	readonly #waiting = new WaitingRevisions();
-	/** Number of revisions in all lists, and the size of their values and notes. */
+	/** Number of revisions in all lists. */
 	#count = 0;
+	/** The size of the revisions' values and notes. */
 	#sizeBytes = 0;
 	/** The memory used by the revisions, excluding their values and notes. */
 	#overheadBytes = 0;
@@ -73,7 +78,7 @@ export class KvHistory {
 		return bestRule?.revisionsMax ?? 0;
 	}
 
-	/** Returns the revisions of a key, oldest first. */
+	/** Returns the revisions of a key, oldest first, including those that are still queued. */
 	of(key: string): readonly KvRevision[] {
 		let revisions = this.#storedRevisions(key);
 		if (this.#waiting.isEmpty) return revisions;
@@ -88,6 +93,7 @@ export class KvHistory {
 	/** Returns the revisions that were written at an index, ordered by key. */
 	at(index: number): readonly KvRevision[] {
 		this.catchUp();
+		// Filter out the earlier states that this write added retroactively, because they have an older index.
 		const found = this.#ages.at(index).filter((revision) => revision.index === index);
 		return found.sort((a, b) => (byteOrderKey(a.key) < byteOrderKey(b.key) ? -1 : 1));
 	}
@@ -109,7 +115,7 @@ export class KvHistory {
 			return;
 		}
 		this.#waiting.add({ revision, before });
-		if (recording) this.#journal.note(() => this.#waiting.removeLast());
+		if (recording) this.#journal.onRollback(() => this.#waiting.removeLast());
 	}
 
 	/** Queues the deletion of many keys, which `catchUp` adds to the lists later. Do not call this in a transaction. */
@@ -128,8 +134,8 @@ export class KvHistory {
 	}
 
 	/**
-	 * Adds the next waiting revisions to the lists. The lists do not depend on when this is called, because revisions are
-	 * always added in the order of their writes.
+	 * Moves up to `countMax` queued revisions into the lists. The outcome does not depend on when this is called, because
+	 * revisions are always added in the order of their writes, so all servers end up with the same history.
 	 */
 	catchUp(countMax = Number.POSITIVE_INFINITY): void {
 		if (!this.#waiting.isEmpty) this.#waiting.take(countMax, ({ revision, before }) => this.#add(revision, before));
@@ -156,7 +162,7 @@ export class KvHistory {
 		this.#ages.compact();
 	}
 
-	/** Frees memory after a transaction. Other writes do it themselves. */
+	/** Frees the memory of dropped revisions. Call this after a transaction, during which compaction is suspended. */
 	compact(): void {
 		this.#ages.compact();
 	}
@@ -185,7 +191,7 @@ export class KvHistory {
 		this.#updateTotals(revision.key, 1, payloadBytes(revision));
 	}
 
-	/** Sets the rules in a new, empty history. */
+	/** Replaces the rules without dropping any revisions. A restore calls this directly. */
 	loadRules(rules: readonly KvHistoryRule[]): void {
 		this.#rules = new PrefixMap();
 		for (const { prefix, revisionsMax } of rules) this.#rules.set(prefix, Object.freeze({ prefix, revisionsMax }));
@@ -215,6 +221,7 @@ export class KvHistory {
 		this.#updateTotals(key, -forgottenCount, -forgottenBytes);
 	}
 
+	/** Drops the oldest revisions of all keys until their number and total size are within the limits. */
 	#forgetOldest(countMax = historyRevisionsMax): void {
 		while (this.#count > countMax || this.#sizeBytes > historyBytesMax) {
 			const oldest = this.#ages.takeOldest();
@@ -223,9 +230,12 @@ export class KvHistory {
 		}
 	}
 
-	/** Updates the totals after revisions of a key were added or removed. Each revision holds a copy of the key. */
+	/**
+	 * Updates the totals after revisions of a key were added or removed. Each revision has an overhead of about 200 bytes
+	 * plus a copy of the key.
+	 */
 	#updateTotals(key: string, addedCount: number, addedBytes: number): void {
-		if (this.#journal.recording) this.#journal.note(() => this.#updateTotals(key, -addedCount, -addedBytes));
+		if (this.#journal.recording) this.#journal.onRollback(() => this.#updateTotals(key, -addedCount, -addedBytes));
 		this.#count += addedCount;
 		this.#sizeBytes += addedBytes;
 		this.#overheadBytes += addedCount * (200 + textBytes(key));
@@ -248,17 +258,20 @@ function addRevision(
 	readonly previous: KvRevision | undefined;
 	readonly forgotten: readonly KvRevision[];
 } {
+	// If the key has no revisions yet, also store the state that this write replaces, so that the write can be reverted.
 	const needsPreviousState =
 		stored.length === 0 && keepCount > 1 && before !== undefined && before.modifyIndex < revision.index;
 	const previous = needsPreviousState ? previousState(before, revision.index) : undefined;
 
+	// A second write to the key at the same index, in one transaction, replaces the first write's revision.
 	const end = stored.at(-1)?.index === revision.index ? stored.length - 1 : stored.length;
 	const start = Math.max(0, end + 1 - keepCount);
 	Object.freeze(revision);
 	const kept = previous === undefined ? sliceAndAppend(stored, start, end, revision) : [previous, revision];
 
 	const keepsAll = start === 0 && end === stored.length;
-	return { kept, previous, forgotten: keepsAll ? noRevisions : stored.filter((_, at) => at < start || at >= end) };
+	const forgotten = keepsAll ? noRevisions : stored.filter((_, at) => at < start || at >= end);
+	return { kept, previous, forgotten };
 }
 
 /**
@@ -277,6 +290,7 @@ function sliceAndAppend(
 	return list;
 }
 
+/** Converts the record that a write replaces into a revision. Its time and author are unknown. */
 function previousState({ key, modifyIndex, value, flags }: KvRecord, replacedAt: number): KvRevision {
 	return Object.freeze({ key, index: modifyIndex, value, flags, timeMs: 0, author: "", replacedAt });
 }

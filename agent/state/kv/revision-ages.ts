@@ -9,9 +9,10 @@ const compactionLengthMin = 1_024;
 const forgottenBytesMax = 8 * 1024 * 1024;
 
 /**
- * Lists the revisions of all keys in the order in which they will be forgotten. Log indexes never decrease, so new
- * revisions come last. A revision that is forgotten early stays in the list until its turn, which is cheaper than
- * searching for it.
+ * Lists the revisions of all keys, oldest first, which is the order in which the history drops ("forgets") them when it
+ * is full. Log indexes never decrease, so new revisions are simply appended. A revision that is forgotten early, for
+ * example because its key has too many, is only marked. It stays in the list until the next compaction, which is
+ * cheaper than searching for it.
  */
 export class RevisionAges {
 	readonly #journal: Journal;
@@ -19,12 +20,13 @@ export class RevisionAges {
 	readonly #forgotten = new Set<KvRevision>();
 	#forgottenBytes = 0;
 	#revisions: KvRevision[] = [];
-	/** Position of the oldest revision. */
+	/** Position of the oldest revision. `takeOldest` has already removed those before it. */
 	#start = 0;
+	/** False after `load`, until the list is sorted on its next use. */
 	#isSorted = true;
-	/** Indexes of the writes that did not add their revisions in `byKey` order. */
+	/** Indexes of the writes whose revisions were not added in key order. */
 	#unordered = new Set<number>();
-	/** Index of the write whose revisions `takeOldest` has sorted. */
+	/** Index of the last write that `#orderOldestWrite` has processed. */
 	#orderedAt = -1;
 	/** The length at which the list is next compacted. */
 	#compactAtLength = compactionLengthMin;
@@ -44,7 +46,7 @@ export class RevisionAges {
 		const index = receivedAt(revision);
 		if (last !== undefined && receivedAt(last) === index && byKey(last, revision) > 0) this.#unordered.add(index);
 		this.#revisions.push(revision);
-		if (this.#journal.recording) this.#journal.note(() => this.forget(revision));
+		if (this.#journal.recording) this.#journal.onRollback(() => this.forget(revision));
 	}
 
 	/** Marks a revision as no longer in the history. */
@@ -54,15 +56,15 @@ export class RevisionAges {
 		this.#forgottenBytes += sizeBytes;
 
 		if (!this.#journal.recording) return;
-		this.#journal.note(() => {
+		this.#journal.onRollback(() => {
 			this.#forgotten.delete(revision);
 			this.#forgottenBytes -= sizeBytes;
 		});
 	}
 
 	/**
-	 * Frees the memory of forgotten revisions if they are many or large. Does nothing in a transaction, which may bring
-	 * them back.
+	 * Frees the memory of forgotten revisions if there are many of them or they are large. Does nothing in a transaction,
+	 * because a rollback may bring them back.
 	 */
 	compact(): void {
 		if (this.#journal.recording) return;
@@ -93,7 +95,7 @@ export class RevisionAges {
 		this.#sort();
 		const [start, forgottenBytes] = [this.#start, this.#forgottenBytes];
 		if (this.#journal.recording) {
-			this.#journal.note(() => {
+			this.#journal.onRollback(() => {
 				this.#start = start;
 				this.#forgottenBytes = forgottenBytes;
 			});
@@ -103,6 +105,7 @@ export class RevisionAges {
 			this.#orderOldestWrite();
 			const revision = this.#revisions[this.#start++] as KvRevision;
 			if (this.#forgotten.has(revision)) continue;
+			// The array still refers to this revision, so its value uses memory until the next compaction.
 			this.#forgottenBytes += revision.value?.length ?? 0;
 			return revision;
 		}
@@ -110,9 +113,9 @@ export class RevisionAges {
 	}
 
 	/**
-	 * Sorts the revisions of the oldest write by key. All servers must forget the same revisions, but a snapshot does not
-	 * preserve the order in which a write changed its keys. The write that is being applied needs no sorting, because all
-	 * servers have the same order for it anyway.
+	 * Sorts the revisions of the oldest write by key. All servers must forget the same revisions, but a server that was
+	 * restored from a snapshot does not know the order in which a write changed its keys, so all servers use key order.
+	 * The write that is being applied needs no sorting, because every server sees its changes in the same order.
 	 */
 	#orderOldestWrite(): void {
 		const index = receivedAt(this.#revisions[this.#start] as KvRevision);
@@ -128,7 +131,7 @@ export class RevisionAges {
 		for (const [at, revision] of ordered.entries()) this.#revisions[this.#start + at] = revision;
 	}
 
-	/** Returns the revisions that the history received at an index. */
+	/** Returns the revisions that the write with this index added to the history. */
 	at(index: number): KvRevision[] {
 		this.#sort();
 		let low = this.#start;

@@ -22,8 +22,8 @@ export interface SessionLookup {
 }
 
 /**
- * The origin of changes that have no author: those caused by the end of a session, and log entries from versions
- * without a history.
+ * The origin of changes that have no author: those caused by the end of a session, and log entries written by versions
+ * that did not record one.
  */
 const unknownOrigin: WriteOrigin = Object.freeze({ timeMs: 0, author: "" });
 
@@ -34,8 +34,12 @@ export const deletedPerSlice = 512;
 export const uncountedPerSlice = 16_384;
 
 /**
- * Stores keys with their values, locks and tombstones. The rules for indexes are in test/conformance/http/README.md,
+ * Stores keys with their values and locks. A deleted key leaves a tombstone, which holds the index of the delete, so
+ * that blocking queries on a prefix notice deletes, too. The rules for indexes are in test/conformance/http/README.md,
  * "Indexes" and "KV".
+ *
+ * A large recursive delete takes effect immediately, but its bookkeeping is done later in small batches (slices), so
+ * that it does not block the event loop. See `#deleteTree`.
  */
 export class KvTable {
 	readonly #watches: Watches;
@@ -90,7 +94,7 @@ export class KvTable {
 		return this.#tombstones;
 	}
 
-	/** Whether `uncountDeleted` has work left. */
+	/** Whether `subtractDeletedSizes` has work left. */
 	get countsDeletedKeys(): boolean {
 		return this.#stillCounted.length > 0;
 	}
@@ -103,8 +107,8 @@ export class KvTable {
 	}
 
 	/**
-	 * Returns the record of a key. A missing key reports the table's index, but its waiters wake only when the key is
-	 * created.
+	 * Returns the record of a key. For a missing key, the result has the table's index, but blocking queries wake only
+	 * when that key is created.
 	 */
 	get(key: string, watchSet: WatchSet | undefined): QueryResult<KvRecord | undefined> {
 		watchSet?.add(this.#watches, "key", key);
@@ -113,12 +117,14 @@ export class KvTable {
 		return { index: record?.modifyIndex ?? this.tableIndex(), value: record };
 	}
 
+	/** Returns the records of all keys under a prefix, in byte order. */
 	list(prefix: string, watchSet: WatchSet | undefined): Steps<QueryResult<readonly KvRecord[]>> {
 		watchSet?.addPrefix(this.#watches, this.#nearestBranch(prefix));
 		markIndexAsShared(watchSet);
 		return this.#views.list(prefix, this.#records);
 	}
 
+	/** Returns the names of the keys under a prefix, each truncated after the first separator that follows the prefix. */
 	keys(prefix: string, separator: string, watchSet: WatchSet | undefined): Steps<QueryResult<readonly string[]>> {
 		watchSet?.addPrefix(this.#watches, this.#nearestBranch(prefix));
 		markIndexAsShared(watchSet);
@@ -229,15 +235,17 @@ export class KvTable {
 	}
 
 	/**
-	 * Returns the longest leading part of `prefix` that some key begins with. A reader of a prefix that has no keys waits
-	 * for changes under that part, as it would in Consul's radix tree. Spring Cloud relies on this, because it waits on
-	 * one directory after another, including empty ones.
+	 * Returns the prefix that a blocking query has to watch: the longest leading part of `prefix` that some key begins
+	 * with. If `prefix` has no keys, the query therefore also wakes for changes under that shorter part, as it would in
+	 * Consul's radix tree. Spring Cloud relies on this, because it blocks on one directory after another, including empty
+	 * ones.
 	 */
 	#nearestBranch(prefix: string): string {
 		const orderKey = byteOrderKey(prefix);
 		const hasKeys = (length: number) => this.#records.firstPrefixed(orderKey.slice(0, length)) !== undefined;
 		if (hasKeys(prefix.length)) return prefix;
 
+		// Binary search for the length.
 		let [longest, tooLong] = [0, prefix.length];
 		while (tooLong - longest > 1) {
 			const middle = (longest + tooLong) >> 1;
@@ -273,8 +281,12 @@ export class KvTable {
 
 		const { key, value, flags, session } = write;
 		const existing = this.#records.get(byteOrderKey(key));
-		if (existing?.session !== undefined && existing.session !== session) return false;
-		const lockIndex = (existing?.lockIndex ?? 0) + (existing?.session === session ? 0 : 1);
+		const isHeldByOther = existing?.session !== undefined && existing.session !== session;
+		if (isHeldByOther) return false;
+
+		// `lockIndex` counts acquisitions, so it does not advance if the session already holds the lock.
+		const isAlreadyHeld = existing?.session === session;
+		const lockIndex = (existing?.lockIndex ?? 0) + (isAlreadyHeld ? 0 : 1);
 		this.#store(index, existing, { key, value, flags, session, lockIndex });
 		return true;
 	}
@@ -304,6 +316,7 @@ export class KvTable {
 
 		this.#tombstones.add(key, index);
 		this.#history.add(deletionRevision(key, { index, origin: this.#origin }), existing);
+		// In the timeline, null means that the key had a value, which is looked up in the history when needed.
 		this.#timeline.add({ kind: "key", key, before: null });
 		this.#changed(index, key);
 	}
@@ -316,6 +329,7 @@ export class KvTable {
 		const orderKey = byteOrderKey(prefix);
 		const firstKeys: string[] = [];
 		const range = { after: undefined, countMax: deletedPerSlice };
+		// `visitSome` returns undefined if it has reached the end of the prefix.
 		const isSmall = this.#records.visitSome(orderKey, range, ({ key }) => firstKeys.push(key)) === undefined;
 
 		if (isSmall || this.#journal.recording) {
@@ -328,9 +342,11 @@ export class KvTable {
 		const locks = [...this.#lockedKeys.entries()].filter(([, key]) => key.startsWith(prefix));
 		for (const [lock] of locks) this.#lockedKeys.delete(lock);
 
+		// A `DeletedTree` tracks its own read position, so the tombstones, sizes and history each get a separate one.
 		const deleted = new DeletedTree(index, this.#origin, records);
 		this.#tombstones.makeRoom(records.size, index);
-		// A larger tree needs no tombstones, because `makeRoom` has already raised the floor to its index.
+		// A tree with more than `tombstonesMax` keys needs no tombstones. `makeRoom` has raised the tombstone floor to this
+		// index, so every prefix already reports the delete.
 		if (records.size <= tombstonesMax) this.#pendingDelete = deleted;
 
 		this.#stillCounted.push(new DeletedTree(index, this.#origin, records));
@@ -370,6 +386,7 @@ export class KvTable {
 			// Avoid a spread in the common case, because objects created with one need more memory.
 			const revision = { key, index, value, flags, timeMs, author };
 			this.#history.add(note === undefined ? revision : { ...revision, note }, existing);
+			// The timeline stores null instead of the values, which are looked up in the history when needed.
 			this.#timeline.add(
 				existing === undefined ? { kind: "key", key, after: null } : { kind: "key", key, before: null, after: null },
 			);
@@ -386,6 +403,7 @@ export class KvTable {
 		if (session !== undefined) this.#lockedKeys.delete(compositeKey(session, key));
 	}
 
+	/** Advances the table's index, drops the cached results that include the key, and wakes the blocking queries. */
 	#changed(index: number, key: string): void {
 		assert(
 			index >= this.#index,
@@ -394,7 +412,7 @@ export class KvTable {
 
 		const before = this.#index;
 		if (before !== index) {
-			this.#journal.note(() => {
+			this.#journal.onRollback(() => {
 				this.#index = before;
 			});
 		}
@@ -405,11 +423,11 @@ export class KvTable {
 	}
 
 	#indexesOfPrefix(prefix: string): PrefixIndexes {
+		// A pending delete does not have all of its tombstones yet, but it is newer than any existing tombstone.
+		const deleted =
+			this.#pendingDelete?.hasBelow(prefix) === true ? this.#pendingDelete.index : this.#tombstones.newestBelow(prefix);
 		return {
-			deleted:
-				this.#pendingDelete?.hasBelow(prefix) === true
-					? this.#pendingDelete.index
-					: this.#tombstones.newestBelow(prefix),
+			deleted,
 			floor: this.#tombstones.floor,
 			table: this.tableIndex(),
 		};
@@ -420,6 +438,7 @@ export class KvTable {
 export interface KvSnapshot {
 	readonly index: number;
 	readonly records: IterableIterator<KvRecord>;
+	/** Tombstones up to this index have been dropped. */
 	readonly floor: number;
 	readonly tombstones: IterableIterator<Tombstone>;
 }

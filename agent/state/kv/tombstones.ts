@@ -3,12 +3,12 @@ import type { Journal } from "../journal.ts";
 import { OrderedMap } from "../ordered-map.ts";
 import { textBytes } from "../sizes.ts";
 
-/** Maximum number of remembered deletes. When it is exceeded, the oldest are forgotten and the floor rises. */
+/** Maximum number of tombstones. When it is exceeded, the oldest ones are forgotten. */
 export const tombstonesMax = 65_536;
 
 /**
- * Number of tombstones that are scanned for each new one (in `add` and in `addMany`), so that forgotten deletes are
- * removed faster than new ones are added.
+ * Number of stored tombstones that `add` and `addMany`, respectively, scan for each new one. Both are greater than 1,
+ * so that forgotten tombstones are removed faster than new ones are added.
  */
 const checkedPerKey = 16;
 const checkedPerKeyInBatch = 2;
@@ -25,13 +25,15 @@ interface Group {
 }
 
 /**
- * Remembers the indexes of deleted keys, so that deletes also advance the index of a prefix. When deletes are
- * forgotten, the floor rises to their index. No prefix has an index below the floor, so a client that missed a
- * forgotten delete still learns that something has changed.
+ * Remembers the indexes at which keys were deleted, so that deletes also advance the index of a prefix. Only a limited
+ * number of deletes is remembered. The "floor" is the index of the newest delete that was forgotten. No prefix reports
+ * an index below the floor, so a client that missed a forgotten delete still learns that something has changed.
  *
- * The floor rises past all deletes of one log index together, and when it does so depends only on the number of deletes
- * above it. All servers therefore agree, regardless of the order in which they added the deletes. Deletes at or below
- * the floor no longer count. Later calls remove them gradually, so that no single call takes long.
+ * All deletes with the same log index are forgotten together, and only the number of remembered deletes decides when
+ * that happens. All servers therefore have the same floor, regardless of the order in which they added the deletes.
+ *
+ * Deletes at or below the floor are ignored immediately, but are removed from memory gradually by later calls, so that
+ * no single call is slow.
  */
 export class Tombstones {
 	readonly #journal: Journal | undefined;
@@ -73,13 +75,14 @@ export class Tombstones {
 
 	add(key: string, index: number): void {
 		this.remove(key);
-		// Deletes at this index are already forgotten if the key belongs to a large tree whose earlier keys exceeded the
-		// limit.
+		// The floor can already be at this index if earlier keys of the same large delete exceeded the limit. The key then
+		// needs no tombstone.
 		if (index <= this.#floor) return;
 
 		this.#byKey.set(byteOrderKey(key), { key, index });
 		this.#adjustGroup(index, 1);
 		this.#forgetOldest(tombstonesMax);
+		// If the floor has reached the newest delete, all tombstones are forgotten and can be dropped in one step.
 		if (index <= this.#floor) this.#clear();
 		else this.#removeForgotten(checkedPerKey);
 	}
@@ -96,8 +99,8 @@ export class Tombstones {
 	}
 
 	/**
-	 * Raises the floor as far as `add` would raise it for the next `count` deletes, which all have the same index. The
-	 * floor affects the index of results, which must not change while the deletes are added in slices.
+	 * Raises the floor in advance, as far as adding `count` deletes at this index would raise it. The floor affects the
+	 * index of query results, so it must not move later, while the tombstones are being added in batches.
 	 */
 	makeRoom(count: number, index: number): void {
 		if (count <= tombstonesMax) {
@@ -108,7 +111,7 @@ export class Tombstones {
 		this.#clear();
 	}
 
-	/** Removes the tombstone of a key that exists again, because its record has a newer index. */
+	/** Removes a key's tombstone. A key that is created again does not need one, because its record has a newer index. */
 	remove(key: string): void {
 		const orderKey = byteOrderKey(key);
 		const tombstone = this.#byKey.get(orderKey);
@@ -147,8 +150,9 @@ export class Tombstones {
 		}
 	}
 
-	/** Scans up to `checkedMax` more keys, and removes the forgotten deletes among them. */
+	/** Scans up to `scannedMax` more keys, and removes the forgotten deletes among them. */
 	#removeForgotten(checkedMax: number): void {
+		// If every stored tombstone is still remembered, there is nothing to remove.
 		if (this.#byKey.size === this.#count) return;
 
 		const forgotten: string[] = [];
@@ -170,7 +174,7 @@ export class Tombstones {
 
 	#clear(): void {
 		const [byKey, groups] = [this.#byKey, this.#groups];
-		this.#journal?.note(() => {
+		this.#journal?.onRollback(() => {
 			this.#byKey = byKey;
 			this.#groups = groups;
 		});
@@ -183,7 +187,7 @@ export class Tombstones {
 	#setCount(count: number): void {
 		const before = this.#count;
 		if (this.#journal?.recording === true)
-			this.#journal.note(() => {
+			this.#journal.onRollback(() => {
 				this.#count = before;
 			});
 		this.#count = count;
@@ -191,7 +195,7 @@ export class Tombstones {
 
 	#raiseFloor(floor: number): void {
 		const before = this.#floor;
-		this.#journal?.note(() => {
+		this.#journal?.onRollback(() => {
 			this.#floor = before;
 		});
 		this.#floor = floor;

@@ -8,8 +8,8 @@ import { PrefixMap } from "../prefix-map.ts";
 import type { KvRecord, QueryResult } from "../records.ts";
 
 /**
- * Limits the total number of records that cached lists may refer to and, separately, the total number of names. Each
- * limit amounts to 16 MB of references.
+ * Limits the total number of items in each of the two caches (lists of records, and lists of key names). That amounts
+ * to 16 MB of references per cache.
  */
 const cachedRecordsMax = 2_000_000;
 /** Number of records that are read in one step, which takes about a millisecond. */
@@ -19,7 +19,9 @@ const recordsPerStep = 2_048;
 export interface PrefixIndexes {
 	/** Index of the newest remembered delete under the prefix (0: none). */
 	readonly deleted: number;
+	/** Index of the newest delete that is no longer remembered. It may have affected any prefix. */
 	readonly floor: number;
+	/** Index of the last change to the KV table. */
 	readonly table: number;
 }
 
@@ -32,29 +34,37 @@ interface Cached<Value> {
 
 /** A query for all keys under a prefix. */
 interface PrefixQuery<Item> {
+	/** Identifies the query in the caches, for example `list:app/`. */
 	readonly name: string;
 	readonly prefix: string;
 	readonly cache: BoundedMap<string, Cached<readonly Item[]>>;
+	/** Creates an empty collector for the query's items. */
 	readonly collect: () => Collector<Item>;
 	/**
-	 * Keeps a result so that it can be patched after later changes. `position` identifies the newest change that the
-	 * result contains.
+	 * Saves a result so that it can be patched after later changes instead of being read again. `position` is the list
+	 * cache's position at the time the result was read.
 	 */
 	readonly keep?: (result: QueryResult<readonly Item[]>, position: number) => void;
 }
 
+/** Accumulates a query's result while the records under its prefix are visited. */
 interface Collector<Item> {
 	readonly found: Item[];
+	/** The highest `modifyIndex` among the visited records. */
 	newest: number;
 	readonly visit: (record: KvRecord) => void;
 }
 
+/** A long read that is in progress. Other readers of the same query call `finish` to share its result. */
 interface InFlightRead {
 	readonly collector: Collector<unknown>;
 	readonly finish: () => Steps<QueryResult<readonly unknown[]>>;
 }
 
-/** Serves queries for whole prefixes, and caches each result until a key under its prefix changes. */
+/**
+ * Serves queries for whole prefixes, and caches each result until a key under its prefix changes. A large prefix is
+ * read in steps, from a copy of the table, so that the event loop is not blocked.
+ */
 export class KvViews {
 	readonly #indexes: (prefix: string) => PrefixIndexes;
 	/** Maps a prefix to the names of its cached or running queries. */
@@ -67,6 +77,7 @@ export class KvViews {
 		weightMax: cachedRecordsMax,
 		onRemoved: (query, { prefix }) => this.#untrack(prefix, query),
 	});
+	/** Keeps long lists even after they become outdated, because patching them is faster than reading them again. */
 	readonly #listCache = new ListCache<KvRecord>(({ key }) => byteOrderKey(key));
 	/** Queries that are being read in steps. They are removed if a key under their prefix changes. */
 	readonly #inFlight = new Map<string, InFlightRead>();
@@ -85,6 +96,7 @@ export class KvViews {
 		return this.#read(this.#keysQuery(prefix, separator), records);
 	}
 
+	/** Drops the cached results and in-flight reads of every prefix that includes the key. */
 	keyChanged(key: string): void {
 		this.#listCache.changed(byteOrderKey(key));
 		this.#queries.forEachPrefixOf(key, (queries, prefix) => {
@@ -131,6 +143,8 @@ export class KvViews {
 
 	#keysQuery(prefix: string, separator: string): PrefixQuery<string> {
 		const collect = () => collectNames(prefix, separator);
+		// The separator's length is part of the name, so that different separators and prefixes cannot produce the same
+		// name.
 		return { name: `keys:${separator.length}:${separator}${prefix}`, prefix, cache: this.#keys, collect };
 	}
 
@@ -140,7 +154,8 @@ export class KvViews {
 
 		const inFlight = this.#inFlight.get(query.name);
 		if (inFlight !== undefined) {
-			// One change can wake thousands of readers. Yield first, so that they do not all run a step in the same turn.
+			// One change can wake thousands of readers. Yield first, so that they do not all run a step in the same iteration
+			// of the event loop.
 			yield;
 			// The cast is safe: a query's name determines the type of its result.
 			return (yield* inFlight.finish()) as QueryResult<readonly Item[]>;
@@ -175,8 +190,8 @@ export class KvViews {
 		const result = { index: computeResultIndex(indexes, collector.newest), value: Object.freeze(collector.found) };
 		keep?.(result, position);
 
-		// If a key changed in the meantime, the result is valid for this caller but already outdated, so it is not cached.
-		// The same query may have been started again since.
+		// If a key changed during the read, the in-flight entry was removed, or replaced by a newer run of the same query.
+		// The result is then still valid for this caller, but too outdated to cache.
 		if (this.#inFlight.get(name)?.collector !== collector) return result;
 		this.#inFlight.delete(name);
 		cache.set(name, { prefix, result }, result.value.length + 1);
@@ -202,6 +217,7 @@ export class KvViews {
 		return result;
 	}
 
+	/** Registers a query under its prefix, so that `keyChanged` can invalidate it. */
 	#track({ name, prefix }: { readonly name: string; readonly prefix: string }): void {
 		this.#queries.set(prefix, (this.#queries.get(prefix) ?? new Set()).add(name));
 	}
@@ -213,6 +229,10 @@ export class KvViews {
 	}
 }
 
+/**
+ * Returns the index of a prefix: that of its newest record or delete, but at least the floor. A prefix with neither
+ * records nor remembered deletes has the table's index.
+ */
 function computeResultIndex({ deleted, floor, table }: PrefixIndexes, newestRecord: number): number {
 	const newest = Math.max(newestRecord, deleted);
 	return newest === 0 ? table : Math.max(newest, floor);

@@ -1,7 +1,9 @@
 import type { DeletedTree } from "../deleted-tree.ts";
 import type { KvRecord, KvRevision, WriteOrigin } from "../records.ts";
 
-/** When the queue exceeds either limit, the log waits until some of the changes have been added to the history. */
+/**
+ * When the queue exceeds either limit, the Raft log stops applying commands until the history has caught up somewhat.
+ */
 const changesMax = 16_384;
 const sizeBytesMax = 16 * 1024 * 1024;
 
@@ -12,8 +14,9 @@ export interface WaitingRevision {
 }
 
 /**
- * Queues the keys of large recursive deletes and the changes that follow them, in the order in which the history must
- * add them.
+ * Queues changes that have not been added to the KV history yet. A large recursive delete has too many keys to add in
+ * one step, so it waits here. The changes that follow it queue up behind it, because the history must add them in
+ * order.
  */
 export class WaitingRevisions {
 	#parts: (DeletedTree | WaitingRevision)[] = [];
@@ -23,12 +26,15 @@ export class WaitingRevisions {
 		return this.#parts.length === 0;
 	}
 
-	/** Whether later writes should wait. */
+	/** Whether the queue has exceeded its limits, so that later writes should wait. */
 	get isLong(): boolean {
 		return this.#parts.length > changesMax || this.#sizeBytes > sizeBytesMax;
 	}
 
-	/** Whether the queue is so long that the next change must drain it. This happens only if the log did not wait. */
+	/**
+	 * Whether the queue has reached twice its limits, so that the next write must drain it immediately. This happens only
+	 * if writes did not wait when `isLong` became true.
+	 */
 	get isFull(): boolean {
 		return this.#parts.length > 2 * changesMax || this.#sizeBytes > 2 * sizeBytesMax;
 	}
@@ -71,7 +77,7 @@ export class WaitingRevisions {
 		this.#parts.splice(0, finishedCount);
 	}
 
-	/** Returns the waiting revisions of a key, oldest first. */
+	/** Returns the queued revisions of a key, oldest first. */
 	of(key: string): readonly WaitingRevision[] {
 		const found: WaitingRevision[] = [];
 		for (const part of this.#parts) {

@@ -6,6 +6,10 @@ import type { KvHistoryRule, KvWrite, Registration, TxnOperation } from "../reco
  * it after every command.
  */
 
+/**
+ * A write that a test applies to both the model and the store. `session` creates a session and `end` destroys one,
+ * `query` writes a prepared query, and `rules` replaces the KV history rules.
+ */
 export type Command =
 	| { readonly do: "register"; readonly registration: Registration }
 	| { readonly do: "deregister"; readonly node: string; readonly serviceId?: string; readonly checkId?: string }
@@ -88,6 +92,10 @@ interface RevisionRow {
 export const equalsIgnoreCase = (a: string, b: string) => a.toLowerCase() === b.toLowerCase();
 export const byText = (a: string, b: string) => Buffer.compare(Buffer.from(a), Buffer.from(b));
 
+// Values for the `force` parameter of the `put` methods. A row that is not written again keeps its `modifyIndex`.
+const evenIfUnchanged = true;
+const onlyIfChanged = false;
+
 export class Model {
 	nodes: NodeRow[] = [];
 	services: ServiceRow[] = [];
@@ -98,8 +106,9 @@ export class Model {
 	coordinates: { node: string; at: number }[] = [];
 	rules: readonly KvHistoryRule[] = [];
 	revisions: RevisionRow[] = [];
-	/** The index of the last command that changed a key, and of the last one that removed a service's last instance. */
+	/** The index of the last command that changed a key. */
 	kvIndex = 0;
+	/** The index of the last command that removed a service's last instance. */
 	extinction = 0;
 
 	/**
@@ -150,7 +159,9 @@ export class Model {
 		}
 	}
 
-	/** Applies one change and everything that follows from it. */
+	/**
+	 * Applies one change, then derives its consequences: ended sessions, dropped coordinates, indexes and key revisions.
+	 */
 	private step(index: number, applyChange: () => boolean): boolean {
 		const keys = structuredClone(this.keys);
 		const names = new Set(this.services.map((row) => row.service));
@@ -167,7 +178,7 @@ export class Model {
 			const before = keys.find((row) => row.key === key);
 			const value = this.keys.find((row) => row.key === key)?.value;
 			if (before?.value === value) continue;
-			// If a key is older than its rule, its history begins with the state before this change.
+			// If the key existed before its history rule did, its history begins with the state before this change.
 			if (before !== undefined && !this.revisions.some((row) => row.key === key))
 				this.revisions.push({ key, index: before.modifyIndex, value: before.value });
 			this.revisions = this.revisions.filter((row) => row.key !== key || row.index !== index);
@@ -217,7 +228,7 @@ export class Model {
 				const row = this.nodes.find((other) => equalsIgnoreCase(other.node, operation.node));
 				if (operation.verb === "delete") this.deregister({ do: "deregister", node: operation.node, serviceId: id });
 				else if (row === undefined) return false;
-				else this.putService({ node: row.node, id, service, tags, modifyIndex: index }, false);
+				else this.putService({ node: row.node, id, service, tags, modifyIndex: index }, onlyIfChanged);
 				return true;
 			}
 			case "check": {
@@ -249,7 +260,7 @@ export class Model {
 			service === undefined
 				? { serviceName, serviceTags }
 				: { serviceName: service.service, serviceTags: service.tags };
-		this.putCheck({ node, checkId, serviceId, ...serviceFields, status, modifyIndex: this.now }, false);
+		this.putCheck({ node, checkId, serviceId, ...serviceFields, status, modifyIndex: this.now }, onlyIfChanged);
 		return true;
 	}
 
@@ -267,15 +278,17 @@ export class Model {
 		const isIndexed = (row: QueryRow) => row.name !== "" || row.template !== "";
 		const row = { id, name, session, template, modifyIndex: index };
 		if (session !== "" && !this.sessions.some((other) => other.id === session)) return false;
-		if (
+
+		const isNameTaken =
 			isIndexed(row) &&
-			this.queries.some((other) => other.id !== id && isIndexed(other) && equalsIgnoreCase(other.name, name))
-		)
-			return false;
+			this.queries.some((other) => other.id !== id && isIndexed(other) && equalsIgnoreCase(other.name, name));
+		if (isNameTaken) return false;
+
 		this.queries = [...this.queries.filter((other) => other.id !== id), row];
 		return true;
 	}
 
+	/** Returns the ID of the query with this name, or else of the template whose name is the longest prefix of it. */
 	resolve(requested: string): string | undefined {
 		const byName = this.queries.find(({ name }) => name !== "" && equalsIgnoreCase(name, requested));
 		const templates = this.queries
@@ -291,10 +304,9 @@ export class Model {
 				.sort((a, b) => b.prefix.length - a.prefix.length)
 				.map(({ revisionsMax }) => revisionsMax)[0] ?? 0;
 
-		this.revisions = this.revisions.filter(
-			(row) =>
-				this.revisions.filter((other) => other.key === row.key && other.index > row.index).length < keepCount(row.key),
-		);
+		const newerCount = (row: RevisionRow) =>
+			this.revisions.filter((other) => other.key === row.key && other.index > row.index).length;
+		this.revisions = this.revisions.filter((row) => newerCount(row) < keepCount(row.key));
 	}
 
 	private register({ node, id, address, service, checks, skipNodeUpdate }: Registration): boolean {
@@ -319,19 +331,20 @@ export class Model {
 			const { id: serviceId, service: serviceName } = service;
 			this.putService(
 				{ node: name, id: serviceId, service: serviceName, tags: service.tags, modifyIndex: this.now },
-				false,
+				onlyIfChanged,
 			);
 		}
 		for (const check of checks) this.ensureCheck(name, check);
 		return true;
 	}
 
+	/** Renames a node by moving its services and checks to the new name. */
 	private moveAll(from: string, to: string): void {
 		const target = { node: to, modifyIndex: this.now };
 		for (const row of this.services.filter(({ node }) => equalsIgnoreCase(node, from)))
-			this.putService({ ...row, ...target }, true);
+			this.putService({ ...row, ...target }, evenIfUnchanged);
 		for (const row of this.checks.filter(({ node }) => equalsIgnoreCase(node, from)))
-			this.putCheck({ ...row, ...target }, true);
+			this.putCheck({ ...row, ...target }, evenIfUnchanged);
 
 		const isOnOtherNode = ({ node }: { node: string }) => !equalsIgnoreCase(node, from);
 		this.nodes = this.nodes.filter(isOnOtherNode);
@@ -369,8 +382,10 @@ export class Model {
 		this.checks = [...this.checks.filter((other) => other !== previous), row];
 	}
 
+	/** The log index of the current command. */
 	private now = 0;
 
+	/** Sets the log index that the next command's catalog rows receive. */
 	at(index: number): this {
 		this.now = index;
 		return this;
