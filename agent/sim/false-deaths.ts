@@ -6,11 +6,14 @@ import { Simulation } from "./index.ts";
 interface JamOptions {
 	readonly seed: number;
 	readonly nodeCount: number;
-	/** Fraction of the members that are jammed. The same members are jammed throughout the run. */
+	/**
+	 * Fraction of the members that are jammed, which means that their messages are held back while their timers keep
+	 * running. The same members are jammed throughout the run.
+	 */
 	readonly jammedShare: number;
 	/** How long each jam lasts. */
 	readonly jamMs: number;
-	/** The pause between two jams. It is too short for the refutations of accused members to arrive. */
+	/** The pause between two jams. It is too short for a suspected member's refutation to arrive. */
 	readonly freeMs: number;
 	readonly minutes: number;
 	/** Whether Lifeguard is enabled. Without it, members neither track their own health nor give suspects more time. */
@@ -18,9 +21,9 @@ interface JamOptions {
 }
 
 /**
- * Measures how often healthy (unjammed) members are declared failed, per node and hour. `byAnybody` counts accusations
- * by any member, and `byOthers` only those by healthy members. Reproduces the anomaly from the Lifeguard paper (Dadgar
- * et al. 2018), in which messages are repeatedly held up while timers keep running.
+ * Measures how often healthy (unjammed) members are declared failed, per node and hour. `byAnyMember` counts the
+ * declarations by all members, and `byHealthyMembers` only those by healthy members. It reproduces the anomaly from the
+ * Lifeguard paper (Dadgar et al. 2018), in which messages are repeatedly held up while timers keep running.
  */
 export async function measureFalseDeaths(
 	options: JamOptions,

@@ -59,7 +59,7 @@ export class GossipPool {
 	readonly #options: GossipPoolOptions;
 	readonly #members: MutableMember[] = [];
 	readonly #indexes = new Map<string, number>();
-	/** Shared by all members, because otherwise each would store every name and announcement. */
+	/** The table of node names and announcements. All members share it to save memory in large pools. */
 	readonly #directory = new NodeDirectory();
 	/** Called with every event of every member. */
 	onEvent: (member: PoolMember, event: SerfEvent) => void = () => undefined;
@@ -88,8 +88,8 @@ export class GossipPool {
 
 	/**
 	 * Boots all members as if they had formed a pool long ago: each knows all the others, and no broadcasts are pending.
-	 * The first member learns about the others from a push/pull, and the others copy its state. Joining them one by one
-	 * would take n² messages, because every member would be announced to every other.
+	 * The first member is given the states of all others, as if by a push/pull, and they then copy its member list.
+	 * Joining them one by one would take n² messages, because every member would be announced to every other.
 	 */
 	async bootSettled(): Promise<void> {
 		const { nodeCount } = this.#options;
@@ -111,6 +111,7 @@ export class GossipPool {
 		for (const { serf } of this.#members) {
 			// Start the member only after it knows the pool's size, because push/pulls are less frequent in large pools.
 			if (serf !== first) await serf.start();
+			// Discard the broadcasts that announce the members.
 			const { broadcasts } = serf.swim.members;
 			while (broadcasts.size > 0) broadcasts.take(Number.POSITIVE_INFINITY, 0);
 		}
@@ -201,7 +202,10 @@ export class GossipPool {
 		this.#options.simulation.resume(memberAddress(index));
 	}
 
-	/** Delays the member's messages but not its timers. The member counts as paused. */
+	/**
+	 * Holds back the member's messages while its timers keep running. It is marked as paused, so declaring it failed does
+	 * not count as a false positive.
+	 */
 	jam(index: number): void {
 		this.#getMember(index).paused = true;
 		this.#options.simulation.jam(memberAddress(index));

@@ -3,7 +3,11 @@ import { type SwimSettings, swimPresets } from "../gossip/index.ts";
 import { GossipPool } from "./gossip-pool.ts";
 import { Simulation } from "./simulation.ts";
 
-/** The faults that a scenario can inject, in addition to the network's constant loss, duplication and delay. */
+/**
+ * The faults that a scenario can inject, in addition to the network's constant loss, duplication and delay. A member
+ * can `crash` and restart, `pause`, or `leave` gracefully. `partition` splits the pool, `oneway` blocks one direction
+ * between two members, and `clock` makes a member's wall clock jump.
+ */
 export const gossipFaults = ["crash", "pause", "partition", "oneway", "clock", "leave"] as const;
 export type GossipFault = (typeof gossipFaults)[number];
 
@@ -30,6 +34,7 @@ export interface GossipReport {
 	readonly violations: readonly string[];
 	readonly traceHash: string;
 	readonly eventCount: number;
+	/** Number of times that a healthy member was declared failed. */
 	readonly falseDeaths: number;
 	readonly simulatedSeconds: number;
 	readonly packetsPerNodeSecond: number;
@@ -61,6 +66,7 @@ class ScenarioRun {
 	readonly #repairs: { readonly atMs: number; readonly repair: () => Promise<void> | void }[] = [];
 	/** Nodes that have never crashed or left. */
 	readonly #stableNodes: Set<number>;
+	/** Nodes that have left the pool gracefully. */
 	readonly #left = new Set<number>();
 
 	constructor(scenario: GossipScenario) {
@@ -88,6 +94,8 @@ class ScenarioRun {
 
 		this.#checkEvents();
 		const falseDeaths = this.#pool.accusations.filter(({ isFalse }) => isFalse).length;
+		// Pauses and partitions can make a healthy member look dead, so check for false deaths only in scenarios without
+		// them.
 		const forbidsFalseDeaths = faults.every((fault) => fault === "clock" || fault === "leave" || fault === "crash");
 		if (forbidsFalseDeaths && falseDeaths > 0)
 			this.#violations.push(`${falseDeaths} healthy members were declared failed`);
@@ -105,6 +113,7 @@ class ScenarioRun {
 		};
 	}
 
+	/** Ends the faults that are due, fires an event every five seconds, and sometimes injects a new fault. */
 	async #runSecond(second: number): Promise<void> {
 		const nowMs = this.#simulation.clock.monotonicMs();
 		const due = this.#repairs.filter(({ atMs }) => atMs <= nowMs);
@@ -160,6 +169,7 @@ class ScenarioRun {
 		} else if (fault === "clock") {
 			this.#simulation.jumpClock(address, between(random, -3_600_000, 3_600_000));
 		} else if (this.#left.size < this.#scenario.nodeCount / 4 && this.#canAnnounceLeave(index)) {
+			// The remaining fault is `leave`. At most a quarter of the members leave.
 			this.#stableNodes.delete(index);
 			this.#left.add(index);
 			void this.#pool.leave(index);
@@ -195,6 +205,7 @@ class ScenarioRun {
 		return member?.state === "running" && !member.paused ? index : undefined;
 	}
 
+	/** Returns whether the members agree on who is alive and who has left, and have received all events. */
 	#hasRecovered(): boolean {
 		if (!this.#pool.isConverged()) return false;
 

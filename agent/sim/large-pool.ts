@@ -14,6 +14,7 @@ interface LargePoolScenario {
 	readonly onStep?: (spread: Spread) => void;
 }
 
+/** The steps of a scenario: fire a user event, kill some members, make one leave, and join new ones. */
 export const largePoolSteps = ["event", "kill", "leave", "join"] as const;
 export type LargePoolStep = (typeof largePoolSteps)[number];
 
@@ -55,8 +56,8 @@ class LargePoolRun {
 	/** Number of members that reported each event, keyed by the event's kind and subject. */
 	readonly #seen = new Map<string, number>();
 	/**
-	 * Members that were killed or left. A member that left may be seen as failed for a moment, because SWIM's dead
-	 * message can arrive before Serf's leave intent.
+	 * Members that were killed or have left, and so may be reported as failed. A member that left may be seen as failed
+	 * for a moment, because SWIM's dead message can arrive before Serf's leave intent.
 	 */
 	readonly #gone = new Set<string>();
 
@@ -160,6 +161,7 @@ class LargePoolRun {
 		}
 
 		const known = this.#createCounter(names.map((name) => `join ${name}`));
+		// Every member, including the new ones, reports a join event for each new member.
 		const wanted = newcomerCount * (others + newcomerCount);
 		await this.#measureSpread(`${newcomerCount} new members`, known, wanted, { stepMs: 50, limitMs: 60_000 });
 	}
@@ -169,6 +171,7 @@ class LargePoolRun {
 		return () => keys.reduce((sum, key) => sum + (this.#seen.get(key) ?? 0), 0);
 	}
 
+	/** Advances time until all members have seen a change, and records how fast it spread. */
 	async #measureSpread(
 		of: string,
 		known: () => number,
@@ -187,7 +190,7 @@ class LargePoolRun {
 		if (event.kind === "failed" && !this.#gone.has(subject))
 			this.#violations.push(`${member.name} wrongly declared ${subject} failed`);
 
-		// A member that leaves still receives messages for a while.
+		// Do not count the events of a member that has left, which still receives messages for a while.
 		if (member.state !== "running") return;
 		const key = `${event.kind} ${subject}`;
 		this.#seen.set(key, (this.#seen.get(key) ?? 0) + 1);

@@ -9,8 +9,8 @@ export interface MachineEnvironment {
 }
 
 /**
- * How many bytes of datagrams the kernel of a paused machine buffers (Linux's default receive buffer). Any more are
- * dropped.
+ * Maximum number of datagram bytes that are buffered for a paused or jammed machine (Linux's default receive buffer).
+ * Additional datagrams are dropped.
  */
 const heldPacketBytesMax = 212_992;
 
@@ -147,6 +147,7 @@ export class Machine {
 		};
 	}
 
+	/** Delivers a datagram, or holds it back. It is dropped if the receive buffer is full. */
 	#receive(packet: Uint8Array, from: Address, onPacket: (packet: Uint8Array, from: Address) => void): void {
 		if (this.#holdsArrivals) {
 			if (this.#heldPacketBytes + packet.length > heldPacketBytesMax) return;
@@ -180,6 +181,10 @@ export class Machine {
 		if (this.#holdsArrivals) await new Promise<void>((resolve) => this.#heldArrivals.push(resolve));
 	}
 
+	/**
+	 * Runs the callback, or appends it to the `held` queue. It is also queued if earlier callbacks are still waiting, so
+	 * that the order is preserved.
+	 */
 	#runOrHold(mustWait: boolean, held: (() => void)[], callback: () => void): void {
 		if (!this.#running) return;
 		if (mustWait || held.length > 0) held.push(callback);

@@ -17,6 +17,7 @@ export interface SimulationOptions {
  */
 export class Simulation {
 	readonly clock = new FakeClock();
+	/** The network conditions: delay, loss, duplication and partitions. */
 	readonly weather: SimulatedWeather;
 	readonly random: Random;
 	readonly #network: FakeNetwork;

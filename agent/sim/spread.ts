@@ -3,24 +3,24 @@ import type { Simulation } from "./simulation.ts";
 
 /** How fast a change spread through the pool, and how much traffic the pool sent in that time. */
 export interface Spread {
-	/** Description of the change. */
+	/** Describes the change, for example "a leave". */
 	readonly of: string;
 	/**
 	 * Milliseconds until 50, 90, 99 and 100% of the expected members knew about the change. An entry is undefined if that
 	 * share was never reached.
 	 */
 	readonly untilMs: readonly (number | undefined)[];
-	/** Average per member, including unrelated traffic. */
+	/** Average number of datagrams sent per member, including unrelated traffic. `bytesEach` is their total size. */
 	readonly packetsEach: number;
 	readonly bytesEach: number;
 }
 
-/** The shares of members that correspond to the entries of `untilMs`. */
+/** The fractions of members that correspond to the entries of `untilMs`. */
 export const spreadShares = [0.5, 0.9, 0.99, 1] as const;
 
 /**
- * Advances time in steps of `stepMs` until `known()` reaches `wanted` or `limitMs` has passed, and reports how fast the
- * change spread.
+ * Advances time in steps of `stepMs` until `countSeen()` reaches `expectedCount` or `limitMs` has passed, and reports
+ * how fast the change spread.
  */
 export async function watchSpread(
 	{ simulation, pool }: { readonly simulation: Simulation; readonly pool: GossipPool },
@@ -38,12 +38,11 @@ export async function watchSpread(
 	const reachedAtMs: number[] = [];
 	for (;;) {
 		const elapsedMs = simulation.clock.monotonicMs() - startMs;
-		const known = options.known();
-		while (
-			reachedAtMs.length < spreadShares.length &&
-			known >= options.wanted * (spreadShares[reachedAtMs.length] as number)
-		)
-			reachedAtMs.push(elapsedMs);
+		const seenCount = options.known();
+		// Record the time for each fraction that was reached during this step.
+		for (const share of spreadShares.slice(reachedAtMs.length)) {
+			if (seenCount >= options.wanted * share) reachedAtMs.push(elapsedMs);
+		}
 
 		if (reachedAtMs.length === spreadShares.length || elapsedMs >= options.limitMs) break;
 		await simulation.run(options.stepMs);

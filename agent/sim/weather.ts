@@ -13,8 +13,8 @@ export interface NetworkFaults {
 }
 
 /**
- * Simulates network conditions: delay, loss, duplication and partitions. All decisions come from one random number
- * generator.
+ * Simulates network conditions ("weather"): delay, loss, duplication and partitions. All decisions come from one random
+ * number generator, so that runs are reproducible.
  */
 export class SimulatedWeather implements Weather {
 	readonly #random: Random;
@@ -59,6 +59,7 @@ export class SimulatedWeather implements Weather {
 		this.#blocked = new Set();
 	}
 
+	/** Returns the delay of each copy of a datagram that arrives: none if it is lost, and two if it is duplicated. */
 	datagram(from: string, to: string): readonly number[] {
 		const { lossRate, duplicateRate } = this.#faults;
 		const isLost = this.#random.next() < lossRate;
@@ -71,6 +72,7 @@ export class SimulatedWeather implements Weather {
 		return this.#isSeparated(from, to) ? [] : delays;
 	}
 
+	/** Returns the delay of a chunk of a stream, or undefined while the path is blocked in either direction. */
 	stream(from: string, to: string): number | undefined {
 		const delayMs = this.#delayMs();
 		return this.#isSeparated(from, to) || this.#blocked.has(`${to} ${from}`) ? undefined : delayMs;

@@ -3,6 +3,7 @@ import { DiscoError } from "../../../lib/errors.ts";
 import type { AclEndpoints, AclReference, AclToken, AclTokenInput } from "../../endpoints/index.ts";
 import { isIdentityName, nodeIdentityRules } from "../policy/index.ts";
 
+/** Options for writes that the leader makes itself, which need no token. */
 const localWrite = { datacenter: "", token: "" };
 
 /** The ACL tokens that an agent receives when it is admitted. */
@@ -28,9 +29,11 @@ export async function createAgentTokens(acl: AclEndpoints, node: string, datacen
 	const grants = await nodeGrants(acl, node, datacenter);
 	const dns = [{ template: "builtin/dns", name: "", datacenters: [] }];
 
+	const create = (token: AclTokenInput) => acl.setToken(token, /* isNew */ true, localWrite);
+
 	return {
-		agent: await acl.setToken({ ...input, description: `Agent of node ${node}`, ...grants }, true, localWrite),
-		dns: await acl.setToken({ ...input, description: `DNS of node ${node}`, templatedPolicies: dns }, true, localWrite),
+		agent: await create({ ...input, description: `Agent of node ${node}`, ...grants }),
+		dns: await create({ ...input, description: `DNS of node ${node}`, templatedPolicies: dns }),
 	};
 }
 
@@ -44,8 +47,9 @@ export async function deleteTokens(acl: AclEndpoints, accessorIds: readonly stri
 }
 
 /**
- * Returns the grants that let an agent write its own node. When an open cluster is secured, its nodes keep their names,
- * which may contain characters that node identities do not allow. Such nodes get a policy instead.
+ * Returns the grants that let an agent write its own node, which is normally a node identity. A cluster that started
+ * without security keeps its node names, which may contain characters that node identities do not allow. Such nodes get
+ * an equivalent policy instead.
  */
 export async function nodeGrants(
 	acl: AclEndpoints,

@@ -16,13 +16,14 @@ import { rejectServerNames } from "./agent-names.ts";
 import { certifyConsul, clusterTrustDomain } from "./consul-clients.ts";
 import type { EnrollmentSettings } from "./enrollment.ts";
 
+/** Validity in days of the CA's own certificate. */
 const rootDays = 3650;
 /** Validity in days of a service or agent certificate, as in Consul. */
 const leafDays = 3;
 /** Maximum length of a PEM public key to sign. */
 const publicKeyLengthMax = 4096;
 
-/** Signs certificates for services and for Consul agents. */
+/** The CA that signs certificates for services and for Consul agents. */
 interface Issuer {
 	readonly trustDomain: string;
 	readonly ca: Ca;
@@ -52,6 +53,9 @@ export function caEndpoints(
 	const { clock, random, datacenter, domain, pool, enrollment } = deps;
 	const { store } = server;
 
+	/**
+	 * Returns the CA of a cluster that was not created by `disco cluster init`, and creates it if it does not exist yet.
+	 */
 	async function ensureCa(options: WriteOptions): Promise<CaRecord> {
 		const known = store.authority().value;
 		if (known !== undefined) return known;
@@ -67,7 +71,8 @@ export function caEndpoints(
 		const trustDomain = `${uuid(random)}.consul`;
 		const subject = { commonName: `disco CA ${trustDomain.slice(0, 8)}`, uris: [`spiffe://${trustDomain}`] };
 		const ca = createCa(subject, { days: rootDays, nowMs: clock.nowMs() });
-		// If several CAs are created concurrently, the first one in the log wins.
+
+		// If several requests create a CA concurrently, the first one in the log wins, so read back the stored one.
 		await server.write(options, { kind: "authority", content: { trustDomain, ...ca } });
 
 		const created = store.authority().value;
@@ -113,7 +118,7 @@ export function caEndpoints(
 
 			const issuer = await currentIssuer(options);
 			const uri = `spiffe://${issuer.trustDomain}/ns/default/dc/${datacenter}/svc/${encodeURIComponent(service)}`;
-			// A common name has at most 64 characters.
+			// X.509 limits a common name to 64 characters, so truncate the service name.
 			const subject = { commonName: `${service.slice(0, 48)}.svc`, uris: [uri] };
 			return { uri, certificate: sign(issuer, publicKey, subject), index: issuer.modifyIndex };
 		},
@@ -125,8 +130,8 @@ export function caEndpoints(
 			const record = store.enrollment.get().value;
 			const settings = enrollment();
 			if (record !== undefined && settings !== undefined) {
-				// The names that the agent requests cannot be verified, so its certificate contains only those derived from its
-				// node name.
+				// In a cluster created by `disco cluster init`, ignore the DNS names and addresses that the agent requests,
+				// because they cannot be verified. The certificate contains only names that are derived from the node name.
 				const context = { settings, record, datacenter, clock, random };
 				return { ...(await certifyConsul(server, context, { node, publicKey }, options)), index: record.modifyIndex };
 			}
@@ -142,13 +147,17 @@ export function caEndpoints(
 
 const cache = new WeakMap<CaRecord | EnrollmentRecord, CaRoots>();
 
-/** Returns the same object for the same record, as all results must (see `Result.value`). */
+/**
+ * Builds the roots for a record only once. Endpoints must return the same object while the data is unchanged (see
+ * `Result.value`).
+ */
 function cached<Key extends CaRecord | EnrollmentRecord>(record: Key, make: (record: Key) => CaRoots) {
 	const roots = cache.get(record) ?? Object.freeze(make(record));
 	cache.set(record, roots);
 	return roots;
 }
 
+/** Returns the roots of a CA that the leader created on demand, without its private key. */
 function storedCaRoots(given: CaRecord): CaRoots {
 	return cached(given, ({ privateKey: _, trustDomain, ...root }) => ({
 		trustDomain,
@@ -156,6 +165,7 @@ function storedCaRoots(given: CaRecord): CaRoots {
 	}));
 }
 
+/** Returns the roots of a cluster created by `disco cluster init`, with the active one first. */
 function clusterRoots(given: EnrollmentRecord): CaRoots {
 	return cached(given, (record) => {
 		const { authorities, signer, createIndex, modifyIndex } = record;
@@ -167,7 +177,7 @@ function clusterRoots(given: EnrollmentRecord): CaRoots {
 			trustDomain: clusterTrustDomain(record),
 			roots: ordered.map((certificate) => ({
 				certificate,
-				// The signer may be an intermediate CA.
+				// The signer may be an intermediate CA, so for the active root, report the ID of the signer's key.
 				signingKeyId: signingKeyId(certificate === active ? signer.certificate : certificate),
 				createIndex,
 				modifyIndex,

@@ -16,6 +16,7 @@ import { type AgentAclTokens, createAgentTokens, deleteTokens } from "./agent-ac
 import { hashPublicKey } from "./join-permission.ts";
 
 const dayMs = 86_400_000;
+/** Maximum number of agents in a cluster. */
 const agentsMax = 50_000;
 /** Validity in days of a certificate for an agent that cannot renew it. */
 const staticCertificateDays = 365;
@@ -53,7 +54,8 @@ export async function admitConsul(
 	options: WriteOptions,
 ): Promise<Admission> {
 	const { settings, acl, record, datacenter, logger } = deps;
-	// When an open cluster is secured, its nodes keep their names.
+	// Node names are validated only in a cluster that was secure from the start, which has no `stage`. In a cluster that
+	// is secured later, existing nodes keep their names.
 	if (record.stage === undefined && !isIdentityName(node)) throw refused(invalidNodeNameMessage(node));
 
 	const previous = findConsulAdmission(server, node);
@@ -61,6 +63,7 @@ export async function admitConsul(
 	const tokens = existing ?? (await createAgentTokens(acl, node, datacenter));
 	const accessorIds = [tokens.agent.accessorId, tokens.dns.accessorId];
 
+	// Without a public key, no certificate is signed now: the agent requests one later through `auto_encrypt`.
 	const days = publicKey === "" ? autoEncryptDays : staticCertificateDays;
 	const agent = { node, publicKey, days, previous, accessorIds };
 	const { certificate } = await certify(server, deps, agent, options).catch(async (error: unknown) => {
@@ -68,7 +71,7 @@ export async function admitConsul(
 		throw error;
 	});
 
-	// One of the previous tokens may remain if an operator deleted only the other.
+	// If new tokens were created, delete the previous ones. One of them may remain if an operator deleted only the other.
 	if (existing === undefined) await deleteTokens(acl, previous?.accessorIds ?? []);
 	logger.info("admitted an agent", { node, kind: "client", program: "Consul" });
 
@@ -87,8 +90,8 @@ export async function admitConsul(
 }
 
 /**
- * Signs the certificate that a Consul client agent requests for itself (`auto_encrypt`), using a token with write
- * permission on its node.
+ * Signs the certificate that a Consul client agent requests for itself through `auto_encrypt`. The agent authenticates
+ * with a token that has write permission on its node.
  */
 export async function certifyConsul(
 	server: Server,
@@ -98,8 +101,9 @@ export async function certifyConsul(
 ): Promise<{ readonly certificate: string; readonly uri: string }> {
 	const { node } = agent;
 	const previous = findConsulAdmission(server, node);
-	const wasRemoved = server.store.enrollment.admissions().some((each) => each.node === node);
-	if (previous === undefined && wasRemoved)
+	// Without an active record, any record with this name belongs to a removed agent.
+	const hasRecord = server.store.enrollment.admissions().some((each) => each.node === node);
+	if (previous === undefined && hasRecord)
 		throw refused(
 			`this agent was removed from the cluster; to add it again, run: disco cluster token create -consul -node=${node} client`,
 		);
@@ -122,7 +126,10 @@ function findConsulAdmission({ store }: Server, node: string): AdmissionRecord |
 	throw refused(`another agent has the name "${node}"; choose a different name, or run: disco cluster remove ${node}`);
 }
 
-/** Signs a certificate and records the agent in the same way as agents that join by themselves. */
+/**
+ * Records a Consul agent's admission, and signs its certificate if it has sent a public key. The record has the same
+ * form as for disco agents, so that the agent can be listed and removed in the same way.
+ */
 async function certify(
 	server: Server,
 	{ settings, record, datacenter, clock, random }: Dependencies,
@@ -163,8 +170,9 @@ async function certify(
 		signerId: caId(record.signer.certificate),
 	};
 
-	if (!(await server.write(options, { kind: "enrollment", change: { kind: "admit", admission, usedToken: "" } })))
-		throw refused("another agent took the name at the same time; try again");
+	const change = { kind: "admit", admission, usedToken: "" } as const;
+	const isStored = await server.write(options, { kind: "enrollment", change });
+	if (!isStored) throw refused("another agent took the name at the same time; try again");
 	return { certificate, uri };
 }
 
@@ -176,7 +184,9 @@ export function requireRoom({ store }: Server): void {
 		);
 }
 
-/** Returns the agent's tokens, or undefined if one of them was deleted. */
+/**
+ * Returns the tokens from the agent's previous admission, or undefined if it is new or one of its tokens was deleted.
+ */
 async function existingTokens(
 	acl: AclEndpoints,
 	previous: AdmissionRecord | undefined,
@@ -187,7 +197,10 @@ async function existingTokens(
 	return agent === undefined || dns === undefined ? undefined : { agent, dns };
 }
 
-/** Returns the trust domain, which is the host in the URIs of the cluster's certificates. */
+/**
+ * Returns the trust domain, which is the host in the SPIFFE URIs of the cluster's certificates. It is stored from the
+ * first CA rotation on. Until then, it is derived from the ID of the original CA, formatted as a UUID.
+ */
 export function clusterTrustDomain({
 	trustDomain,
 	authorities,

@@ -20,7 +20,7 @@ export type WanAddresses = Pick<PrimaryDatacenter, "join" | "servers">;
 export interface DatacenterLinks {
 	/** Returns this datacenter's WAN addresses. They are empty if its servers are not in the WAN pool. */
 	readonly own: () => WanAddresses;
-	/** Returns undefined in the primary datacenter. */
+	/** Returns the connection to the primary datacenter, or undefined if this is the primary. */
 	readonly primary: () => PrimaryConnection | undefined;
 }
 
@@ -29,7 +29,10 @@ export interface PrimaryConnection {
 	readonly datacenter: PrimaryDatacenter;
 	/** The token for replicating policies, roles and tokens. */
 	readonly token: string;
-	/** Fails with `DATACENTER_UNKNOWN`. */
+	/**
+	 * Returns the primary datacenter's enrollment endpoints. Fails with `DATACENTER_UNKNOWN` if none of its servers is
+	 * known.
+	 */
 	readonly enrollment: () => EnrollmentEndpoints;
 	/**
 	 * Requests a certificate for this datacenter's CA. This works even if the primary datacenter no longer accepts the
@@ -49,8 +52,8 @@ export const replicationTemplate = "disco/replication";
 const localWrite = { datacenter: "", token: "" };
 
 /**
- * Returns the node name under which a new datacenter is recorded. Fails with `JOIN_TOKEN_INVALID` and the reason if the
- * datacenter cannot be created.
+ * Checks that a join token may be created for a new datacenter, and returns the node name (`*.NAME`) under which the
+ * primary datacenter records it among its agents. Otherwise, fails with `JOIN_TOKEN_INVALID` and the reason.
  */
 export function newDatacenterEntry(
 	name: string,
@@ -66,6 +69,7 @@ export function newDatacenterEntry(
 
 	if (!/^[a-z0-9_-]{1,63}$/.test(name))
 		throw invalid(`invalid datacenter name "${name}": use 1 to 63 lowercase letters, digits, hyphens and underscores`);
+
 	if (primary !== undefined)
 		throw invalid(
 			`only the primary datacenter can admit other datacenters; run: disco cluster token create -datacenter=${primary} datacenter ${name}`,
@@ -75,12 +79,15 @@ export function newDatacenterEntry(
 		throw invalid(
 			`datacenter ${name} has already joined; to create it again, first run: disco cluster remove '${node}'`,
 		);
+
 	if (uses !== 1)
 		throw invalid(
 			"a datacenter's join token can be used only once; its other agents join with tokens created in that datacenter",
 		);
 	if (local.own().join.length === 0)
-		throw invalid("this server does not connect to other datacenters; set ports.serf_wan");
+		throw invalid(
+			"this server cannot connect to other datacenters because it is not in the WAN gossip pool; set ports.serf_wan",
+		);
 
 	return node;
 }
@@ -127,12 +134,12 @@ async function createReplicationToken(node: string, acl: AclEndpoints): Promise<
 		local: false,
 	};
 
-	const { accessorId, secretId } = await acl.setToken(input, true, localWrite);
+	const { accessorId, secretId } = await acl.setToken(input, /* isNew */ true, localWrite);
 	await createRemoteDnsToken(acl);
 	return { accessorIds: [accessorId], secrets: { agent: "", dns: "", replication: secretId } };
 }
 
-/** Returns the fields of an admission that are specific to datacenters. */
+/** Returns the fields of the join response that are specific to a new datacenter. */
 export function datacenterAdmission(
 	node: string,
 	primary: PrimaryDatacenter,
@@ -143,8 +150,8 @@ export function datacenterAdmission(
 }
 
 /**
- * Returns the tokens for an agent's admission. In a secondary datacenter, it also returns what the agent needs to know
- * about the primary.
+ * Returns the `tokens` and `primary` fields of an agent's join response. `tokens` is absent on a renewal, and `primary`
+ * is absent in the primary datacenter.
  */
 export function primaryAdmission(
 	kind: AgentKind,
@@ -156,8 +163,10 @@ export function primaryAdmission(
 	if (found === undefined) return secrets;
 
 	const { datacenter, token: replication } = found;
+	// Only servers communicate with the primary datacenter, so only they receive its addresses and the replication token.
 	if (kind !== "server") return { ...secrets, primary: { ...datacenter, join: [], servers: [] } };
-	return { primary: datacenter, ...(tokens === undefined ? {} : { tokens: { ...tokens.secrets, replication } }) };
+	if (tokens === undefined) return { primary: datacenter };
+	return { primary: datacenter, tokens: { ...tokens.secrets, replication } };
 }
 
 function invalid(why: string): DiscoError {

@@ -44,18 +44,23 @@ export interface EnrollmentSettings extends AdmissionSettings {
 	readonly agents: () => readonly PoolAgent[];
 	/** Returns the names of agents that do not have the gossip key. */
 	readonly withoutKey: () => Promise<ReadonlySet<string>>;
-	/** Adds a new key to this server's gossip keys, and returns its reference. */
+	/**
+	 * Adds a new key to this server's gossip keyring. Returns a reference, which identifies the key without revealing it.
+	 */
 	readonly createGossipKey: () => Promise<Uint8Array>;
 	/** Returns this server's gossip key with the given reference. */
 	readonly gossipKeyWithReference: (reference: Uint8Array) => Uint8Array | undefined;
 	readonly elsewhere: DatacenterLinks;
-	/** See `Identity.routesKey`. */
+	/** The secret with which balancers encrypt private keys (`Identity.routesKey`). */
 	readonly routesKey?: string | undefined;
-	/** See `Identity.incarnation`. */
+	/** Identifies the backup restore that this server's data descends from (`Identity.incarnation`). */
 	readonly incarnation?: number | undefined;
 }
 
-/** The data format that introduced the command for deleting agent records. */
+/**
+ * The version of the data format that introduced the `forget` command, which deletes agent records. All servers must
+ * support it before it is used.
+ */
 const forgetCommandFormat = 4;
 /** Options for writes that the leader initiates itself. */
 const localWrite: WriteOptions = { datacenter: "", token: "" };
@@ -137,7 +142,10 @@ async function removeNode(server: Server, deps: Dependencies, node: string): Pro
 		if (each.node === node && each.isRemoved && deps.acl !== undefined) await deleteTokens(deps.acl, each.accessorIds);
 }
 
-/** Returns the cluster's enrollment state. Fails if the cluster has no CA, or if this server is not the leader. */
+/**
+ * Returns the cluster's enrollment state. Fails if the cluster was not created by `disco cluster init`, or if this
+ * server is not the leader.
+ */
 async function openCluster(server: Server, deps: Dependencies, options: WriteOptions) {
 	await server.admit(options);
 	const { settings, acl } = deps;
@@ -158,7 +166,10 @@ async function forgetGoneAgents(
 	options: WriteOptions,
 ): Promise<void> {
 	const gone = goneAgents(server.store.enrollment.admissions(), deps.clock.nowMs());
-	if (gone.length === 0 || (deps.pool?.dataFormat?.() ?? forgetCommandFormat) < forgetCommandFormat) return;
+	if (gone.length === 0) return;
+	const dataFormat = deps.pool?.dataFormat?.() ?? forgetCommandFormat;
+	if (dataFormat < forgetCommandFormat) return;
+
 	for (const { accessorIds } of gone) await deleteTokens(acl, accessorIds);
 	await server.write(options, enrollmentCommand({ kind: "forget", nodeIds: gone.map(({ nodeId }) => nodeId) }));
 }
@@ -172,19 +183,24 @@ async function admit(
 ): Promise<Admission> {
 	const { datacenter, rotation, clock, logger } = deps;
 	const { settings, acl, record } = await openCluster(server, deps, options);
-	if (applicant.agentToken === "") await forgetGoneAgents(server, deps, acl, options);
+
+	// A new agent authenticates with a join token, and a renewing agent with its own ACL token.
+	const isRenewal = applicant.agentToken !== "";
+	if (!isRenewal) await forgetGoneAgents(server, deps, acl, options);
 	const consumedToken = await permitJoin(applicant, { table: server.store.enrollment, acl, nowMs: clock.nowMs() });
 	if (consumedToken !== undefined) requireRoom(server);
 
 	const previous = server.store.enrollment.admission(applicant.nodeId);
 	const kind = consumedToken?.kind ?? previous?.kind ?? "client";
-	const isRenewal = applicant.agentToken !== "";
 	const access = settings.signerAccess();
 	const addresses = provenAddresses(applicant, unlockSealKey(record.signer, access));
 
+	// Prefer the routes key from the last rotation, and fall back to the one in this server's identity file.
 	const routesKey = unsealRoutesKey(record.routesKey, access) ?? settings.routesKey;
 	const isRotated = routesKey !== undefined && routesKeyId(routesKey) === record.routesKey?.id;
-	// `consumedToken` is undefined if the agent is retrying, and the token may have been revoked since.
+
+	// Look up the join token by its ID, because `consumedToken` is undefined if the agent is retrying. The lookup finds
+	// nothing if the token has since been revoked.
 	const presentedToken = server.store.enrollment.token(applicant.tokenId);
 	const hasBalancer = routesKey !== undefined && presentedToken !== undefined && !presentedToken.noBalancer;
 	const tokens = isRenewal ? undefined : await createTokens(acl, applicant.node, { kind, datacenter, hasBalancer });
@@ -201,6 +217,7 @@ async function admit(
 		admittedMs: previous?.admittedMs ?? nowMs,
 		expiresMs: Date.parse(new X509Certificate(certificate).validTo),
 		signerId: caId(record.signer.certificate),
+		// A server's public key is stored so that the key of a future CA can be encrypted for it.
 		...(kind === "server" ? { publicKey: applicant.publicKey } : {}),
 		accessorIds: tokens?.accessorIds ?? previousAccessorIds,
 		isRemoved: false,
@@ -226,6 +243,11 @@ async function admit(
 		return { ...shared, ...datacenterAdmission(applicant.node, primary, tokens) };
 	}
 
+	// An agent with a balancer receives the routes key when it joins, and with each renewal once the key has been
+	// rotated.
+	const receivesRoutesKey = (hasBalancer && !isRenewal) || (isRotated && runsBalancer(admission, server));
+	const receivesCaKey = kind === "server" && !isRenewal;
+
 	return {
 		...shared,
 		kind,
@@ -235,8 +257,8 @@ async function admit(
 		...primaryAdmission(kind, settings.elsewhere, tokens),
 		...(record.stage === undefined ? {} : { stage: record.stage }),
 		...(settings.incarnation === undefined ? {} : { incarnation: settings.incarnation }),
-		...((hasBalancer && !isRenewal) || (isRotated && runsBalancer(admission, server)) ? { routesKey } : {}),
-		...(kind === "server" && !isRenewal ? { authorityKey: toCaKey(record.signer, access) } : {}),
+		...(receivesRoutesKey ? { routesKey } : {}),
+		...(receivesCaKey ? { authorityKey: toCaKey(record.signer, access) } : {}),
 	};
 }
 
@@ -256,7 +278,8 @@ function gossipKeyEndpoints(
 
 		async gossipKey(node, reference, options) {
 			const { settings } = await openCluster(server, deps, options);
-			// A token with write permission on every node does not prove that the caller is an agent.
+			// Serve the key only for the name of an admitted agent. The guard has checked write permission on the node, but a
+			// token that may write every node passes that check for any name.
 			if (!server.store.enrollment.isNameTaken(node, "")) throw agentUnknown(node);
 
 			const key = settings.gossipKeyWithReference(Buffer.from(reference, "base64"));
@@ -265,7 +288,8 @@ function gossipKeyEndpoints(
 			const primary = settings.elsewhere.primary();
 			if (primary === undefined)
 				throw new DiscoError("GOSSIP_KEY_UNKNOWN", "the leader does not have this gossip key; replace the key again");
-			// The key may have been created in the primary datacenter, which identifies this datacenter by its entry name.
+			// The key may have been created in the primary datacenter, so request it there. The primary lists this datacenter
+			// among its agents as `*.DATACENTER`.
 			const primaryOptions = { datacenter: primary.datacenter.datacenter, token: primary.token };
 			return primary.enrollment().gossipKey(datacenterEntry(deps.datacenter), reference, primaryOptions);
 		},

@@ -4,9 +4,15 @@ import type { EnrollmentEndpoints, FollowReport, FollowResult, Leadership, Serve
 import type { EnrollmentRecord } from "../../state/index.ts";
 import { caId } from "../identity/index.ts";
 
-/** An agent still counts as reachable for this long after its last call, because there is a short gap between calls. */
+/**
+ * An agent still counts as reachable for this long after its last `follow` call has ended, because there is a short gap
+ * between calls.
+ */
 const pauseMsMax = 30_000;
-/** Time that each agent adds to the window over which certificate renewals are spread. */
+/**
+ * Certificate renewals are spread over a time window, so that they do not all arrive together. Each agent in the
+ * cluster lengthens the window by this much.
+ */
 const spreadMsEach = 10;
 
 /** Returns the length of the window over which the cluster's agents renew their certificates. */
@@ -14,7 +20,10 @@ export function renewalWindowMs({ store }: Server): number {
 	return store.enrollment.admissions().length * spreadMsEach;
 }
 
-/** An agent that watches the enrollment state for changes. */
+/**
+ * An agent that keeps a blocking `follow` call open to the leader. The call reports the agent's state, and returns when
+ * the cluster's CAs or settings change. This is unrelated to Raft followers.
+ */
 export interface Follower {
 	readonly report: FollowReport;
 	/** Whether the agent is currently connected to this cluster. */
@@ -39,9 +48,11 @@ export function createFollowers(
 	},
 ): Followers {
 	const { clock, leadership } = deps;
+	// By node ID: the agent's latest report, its number of open calls, and when its last call ended.
 	const known = new Map<string, { report: FollowReport; calls: number; endedMs: number }>();
 	/** Functions that abort the waiting calls. */
 	const waiting = new Set<(error: DiscoError) => void>();
+	// The most recently built result, which is shared by all agents while the record is unchanged.
 	let last: { readonly record: EnrollmentRecord; readonly result: FollowResult } | undefined;
 
 	leadership?.observe((isLeader) => {
@@ -78,6 +89,8 @@ export function createFollowers(
 			follower.calls++;
 			known.set(report.nodeId, follower);
 
+			// Wait for a change, but fail immediately if this server loses its leadership, so that the agent reports to the
+			// new leader.
 			let abort: (error: DiscoError) => void = () => {};
 			try {
 				return await new Promise((resolve, reject) => {

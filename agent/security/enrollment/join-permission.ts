@@ -8,28 +8,33 @@ import { isIdentityName } from "../policy/index.ts";
 import { replicationTemplate } from "./datacenter.ts";
 import { hashJoinSecret } from "./join-tokens.ts";
 
-/** The certificates of removed agents are recognized by their node ID, so it must be a UUID. */
+/**
+ * A node ID must be a UUID, because it is embedded in the agent's certificate as a `urn:uuid:` URI, by which servers
+ * recognize removed agents.
+ */
 const nodeIdPattern = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
 
 /**
- * Checks whether an agent may join. Returns the join token that it consumes, or undefined if it was admitted before.
- * Fails with `JOIN_REFUSED`.
+ * Checks whether an agent may join or renew its certificate. Returns the join token that the request uses up, or
+ * undefined if the agent was admitted before. Fails with `JOIN_REFUSED`.
  */
 export async function permitJoin(
 	applicant: BoundJoinRequest,
 	{ table, acl, nowMs }: { readonly table: EnrollmentTable; readonly acl: AclEndpoints; readonly nowMs: number },
 ): Promise<JoinTokenRecord | undefined> {
 	const { nodeId, node, publicKey } = applicant;
-	// Any agent can call this method over RPC, so the signature is checked here as well as on the server that the agent
-	// connected to.
+	// The server that the agent connected to has already verified the signature. Verify it again, because any agent could
+	// call this method directly over RPC.
 	if (!isSigned(applicant)) throw refused("the request was not signed for this connection");
 
 	const known = table.admission(nodeId);
-	// A datacenter's token has every permission, so its CA is allowed to present a new key.
+	// A known agent must present the key that it was admitted with. The exception is a datacenter that renews its CA,
+	// which creates a new key each time; its token has every permission anyway.
 	const hasOwnKey =
 		known?.keyHash === hashPublicKey(publicKey) || (known?.kind === "datacenter" && applicant.agentToken !== "");
 	const isSameAgent = known !== undefined && !known.isRemoved && hasOwnKey;
 
+	// A renewal is authenticated with the agent's own ACL token.
 	if (applicant.agentToken !== "") {
 		const isOwn = await isOwnToken(applicant.agentToken, known, acl);
 		if (!isSameAgent || known.node !== node || !isOwn)
@@ -39,6 +44,7 @@ export async function permitJoin(
 		return undefined;
 	}
 
+	// Any other request needs a valid join token.
 	const token = table.token(applicant.tokenId);
 	const advice = (kind: string) => `create another one on a server: disco cluster token create ${kind}`;
 	if (token === undefined || !matchesSecret(applicant.secret, token))
@@ -52,9 +58,11 @@ export async function permitJoin(
 	if (token.node !== "" && token.node !== node) throw refused(`the join token is valid only for node "${token.node}"`);
 
 	if (!nodeIdPattern.test(nodeId)) throw refused(`the node ID "${nodeId}" is not a UUID`);
-	// When an open cluster is secured, its nodes keep their names.
+	// Do not validate the name of a datacenter, or of a node in a cluster that started without security (one with a
+	// `stage`), where existing nodes keep their names.
 	const keepsName = token.kind === "datacenter" || table.get().value?.stage !== undefined;
 	if (!keepsName && !isIdentityName(node)) throw refused(invalidNodeNameMessage(node));
+
 	if (known !== undefined && !isSameAgent)
 		throw refused(
 			`another agent has or had the node ID ${nodeId}; start with an empty data directory and without -node-id`,
@@ -66,16 +74,17 @@ export async function permitJoin(
 				: `another agent has the name "${node}"; choose a different name with -node, or run: disco cluster remove ${node}`,
 		);
 
-	// An agent that missed the response retries, which must not use up the token again.
+	// The agent is already admitted, so it must have missed the response and is retrying. Do not use up the token a
+	// second time.
 	if (known?.kind === token.kind) return undefined;
 	if (token.usesLeft <= 0) throw refused(`the join token has already been used; ${advice(token.kind)}`);
 	return token;
 }
 
 /**
- * Returns whether a token belongs to the agent. The token alone does not prove the caller's identity, because snapshots
- * contain it. For a datacenter, any replication token is accepted, because the original may have been replaced after it
- * was stolen.
+ * Returns whether an ACL token was issued to the agent. The caller also checks the agent's key, because snapshots
+ * contain the token, so it does not prove an identity by itself. For a datacenter, any replication token is accepted,
+ * because an operator may have replaced the original after a theft.
  */
 async function isOwnToken(token: string, known: AdmissionRecord | undefined, acl: AclEndpoints): Promise<boolean> {
 	const read = { datacenter: "", token, consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;

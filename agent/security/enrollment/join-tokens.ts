@@ -8,9 +8,11 @@ import { isIdentityName } from "../policy/index.ts";
 import { type DatacenterLinks, newDatacenterEntry } from "./datacenter.ts";
 
 const dayMs = 86_400_000;
-/** Maximum lifetime and number of uses of a join token. */
+/** Maximum lifetime of a join token. */
 const tokenMsMax = 30 * dayMs;
+/** Maximum number of times that one join token can be used. */
 const usesMax = 10_000;
+/** Maximum number of join tokens that can be stored. */
 const tokensMax = 1_000;
 /** Maximum number of server addresses in a join token. */
 const addressesMax = 3;
@@ -20,7 +22,10 @@ interface ClusterState {
 	readonly record: EnrollmentRecord;
 }
 
-/** Returns the endpoints that manage join tokens. `open` fails if this server cannot admit agents. */
+/**
+ * Returns the endpoints that manage join tokens. `loadCluster` returns the cluster's enrollment state, and fails if
+ * this server cannot admit agents.
+ */
 export function joinTokenEndpoints(
 	server: Server,
 	deps: {
@@ -38,7 +43,9 @@ export function joinTokenEndpoints(
 			if (!(ttlMs > 0 && ttlMs <= tokenMsMax)) throw invalid("a join token can be valid for at most 30 days");
 			if (!(uses >= 1 && uses <= usesMax)) throw invalid(`a join token can be used 1 to ${usesMax} times`);
 			if (noBalancer && kind !== "client")
-				throw invalid("-no-balancer is only for clients, because other tokens give control of the cluster");
+				throw invalid(
+					"-no-balancer is only for clients, because server and datacenter tokens give full control of the cluster",
+				);
 
 			const isDatacenter = kind === "datacenter";
 			const node = isDatacenter
@@ -49,7 +56,9 @@ export function joinTokenEndpoints(
 						isTaken: (each) => table().isNameTaken(each, ""),
 					})
 				: name;
-			// No agent could use a token for an invalid name, except in a cluster that used to be open.
+
+			// Reject an invalid node name now, because no agent could join with it. A cluster that started without security
+			// (one with a `stage`) accepts any name.
 			if (!isDatacenter && name !== "" && record.stage === undefined && !isIdentityName(name))
 				throw invalid(invalidNodeNameMessage(name));
 
@@ -76,6 +85,7 @@ export function joinTokenEndpoints(
 			};
 			await server.write(options, { kind: "enrollment", change: { kind: "token-set", token } });
 
+			const servers = isDatacenter ? settings.elsewhere.own().servers : settings.servers();
 			const text = encodeJoinToken({
 				kind,
 				id,
@@ -84,7 +94,7 @@ export function joinTokenEndpoints(
 				domain: record.domain,
 				...(isDatacenter ? { newDatacenter: name } : {}),
 				authorityHash: caHash(record.signer.certificate),
-				servers: (isDatacenter ? settings.elsewhere.own().servers : settings.servers()).slice(0, addressesMax),
+				servers: servers.slice(0, addressesMax),
 			});
 			return { id, token: text };
 		},

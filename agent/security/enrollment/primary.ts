@@ -19,25 +19,26 @@ import { pendingAgentNeed } from "./rotation.ts";
 
 /** Time that a new leader needs to learn which agents are reachable. */
 const settleMs = 10_000;
-/** How long a call normally waits for a change. */
+/** How long a blocking query to the primary datacenter normally waits for a change. */
 const waitMs = 300_000;
 /**
- * How long a call waits while this datacenter's agents are still catching up with a change. It doubles with each call,
- * because an agent can be offline for months.
+ * A shorter wait that applies while this datacenter's agents are still catching up with a change, so that their
+ * progress is reported promptly. It doubles with each query, because an offline agent can hold up the change for
+ * months.
  */
 const catchUpWait = { firstMs: 1_000, maxMs: 30_000 };
 const retryDelay = { firstMs: 1_000, maxMs: 60_000 };
 /**
- * Number of consecutive failures after which a single warning is logged. The primary datacenter may be unavailable for
- * days.
+ * A single warning is logged after this many consecutive failures. All other failures are logged at debug level,
+ * because the primary datacenter may be unavailable for days.
  */
 const failuresBeforeWarning = 8;
 const localWrite: WriteOptions = { datacenter: "", token: "" };
 
 /**
- * Tracks the primary datacenter's CAs while this server is the leader. When the primary switches to a new CA, this
- * datacenter obtains a new CA of its own from it, and its agents get new certificates. The primary removes its old CA
- * only after it learns that they have them.
+ * Keeps a secondary datacenter's CAs in sync with the primary datacenter while this server is the leader. When the
+ * primary rotates its CA, this datacenter has a new intermediate CA signed by it, and the local agents renew their
+ * certificates. The primary removes its old CA only after this datacenter reports that all of them have done so.
  */
 export function followPrimary(
 	server: Server,
@@ -57,8 +58,9 @@ export function followPrimary(
 	let cancellation: AbortController | undefined;
 
 	/**
-	 * Reports which CAs the whole datacenter trusts. Once all agents have certificates from this datacenter's current CA,
-	 * it also reports which CA signed that one.
+	 * Builds this datacenter's report to the primary, which treats it like a single agent. `trusts` lists the CAs that
+	 * all reachable local agents trust. `signerId` identifies the CA that signed this datacenter's CA, but stays empty
+	 * until all local agents have renewed their certificates.
 	 */
 	function buildReport(record: EnrollmentRecord): FollowReport {
 		const known = followers.all();
@@ -72,6 +74,7 @@ export function followPrimary(
 				return follower?.isReachable !== true || follower.report.trusts.includes(id);
 			});
 
+		// `pendingAgentNeed` checks certificates only during a rotation, so pass it a record that has one.
 		const renewing = { ...record, rotation: { startedMs: 0, isUrgent: false } };
 		const isRenewed = agents.every(
 			(each) => pendingAgentNeed(renewing, each, known.get(each.nodeId), clock.nowMs()) === undefined,
@@ -95,6 +98,7 @@ export function followPrimary(
 		const pem = privateKey.export({ type: "pkcs8", format: "pem" }).toString();
 		const { sealKey, ...signer } = datacenterSigner(certificate, pem);
 
+		// Encrypt the key that unlocks the new CA separately for each server.
 		const sealKeys: Record<string, string> = {};
 		for (const { nodeId, kind, isRemoved, publicKey } of table().admissions())
 			if (kind === "server" && !isRemoved && publicKey !== undefined) sealKeys[nodeId] = sealFor(publicKey, sealKey);
@@ -126,6 +130,7 @@ export function followPrimary(
 		let failures = 0;
 		let catchUpRounds = 1;
 
+		// Wait for the local agents to report to this new leader.
 		await pause(settleMs, clock, signal);
 		while (!signal.aborted) {
 			try {
@@ -135,16 +140,16 @@ export function followPrimary(
 					const report = buildReport(record);
 					const isCatchingUp = report.signerId === "" || report.trusts.length < record.authorities.length;
 
-					const {
-						datacenter: { datacenter: name },
-						token,
-					} = connection;
+					const { token } = connection;
+					const name = connection.datacenter.datacenter;
 					const options = { datacenter: name, token, consistency: "default", minIndex: index, signal } as const;
 					const maxWaitMs = isCatchingUp ? backoffMs(catchUpWait, catchUpRounds) : waitMs;
 					const result = await connection.enrollment().follow(report, { ...options, maxWaitMs });
 
 					await adopt(record, result.value, connection);
 					catchUpRounds = isCatchingUp && result.index === index ? catchUpRounds + 1 : 1;
+					// A restored snapshot can lower the primary's index. Start over at 0 then, so that the next query does not
+					// block.
 					index = result.index < index ? 0 : result.index;
 					failures = 0;
 					continue;
@@ -162,6 +167,7 @@ export function followPrimary(
 		}
 	}
 
+	// Stops any running loop, and starts a new one if this server leads a secondary datacenter.
 	function begin(): void {
 		cancellation?.abort();
 		if (leadership?.leads() === false || primary() === undefined) return;

@@ -9,8 +9,8 @@ const absentMsMax = 365 * dayMs;
 const removedMsMin = 30 * dayMs;
 
 /**
- * Removes a node's agent. `markRemoved` makes all servers reject it, and a server is also removed from the Raft
- * configuration. It is safe to retry after an interruption.
+ * Removes a node's agent from the cluster. It calls `markRemoved`, which makes all servers reject the agent, and if the
+ * agent is a server, also removes it from the Raft configuration. It is safe to retry after an interruption.
  *
  * Fails with `AGENT_UNKNOWN`, or with `SERVER_LAST` for the only voting server, because that server has the last copy
  * of the state. If the node is the leader, it transfers leadership and then fails with `NO_LEADER`, so that the caller
@@ -26,12 +26,14 @@ export async function removeAgent(
 ): Promise<void> {
 	const { admissions, pool, markRemoved } = deps;
 	const named = admissions.filter((each) => each.node === node);
+	// Fall back to a record that is already marked as removed, so that an interrupted removal can be completed.
 	const found = named.find(({ isRemoved }) => !isRemoved) ?? named.at(-1);
 	if (found === undefined) throw agentUnknown(node);
 
 	const servers = pool?.servers() ?? [];
 	const server = servers.find(({ id }) => id === found.nodeId);
-	if (server?.voter === true && !servers.some(({ id, voter }) => voter && id !== server.id))
+	const isOnlyVoter = server?.voter === true && !servers.some(({ id, voter }) => voter && id !== server.id);
+	if (isOnlyVoter)
 		throw new DiscoError(
 			"SERVER_LAST",
 			`"${node}" is the only voting server and has the last copy of the data; add another server first: disco cluster token create server`,
@@ -60,8 +62,13 @@ export function agentUnknown(node: string): DiscoError {
  * offline for too long.
  */
 export function goneAgents(admissions: readonly AdmissionRecord[], nowMs: number): readonly AdmissionRecord[] {
+	// If most agents seem to have expired, this server's clock is probably wrong, so do not report any.
 	const active = admissions.filter(({ isRemoved }) => !isRemoved);
-	// If most agents seem to have expired, this server's clock is probably wrong.
-	if (active.filter(({ expiresMs }) => expiresMs < nowMs).length * 2 > active.length) return [];
-	return admissions.filter(({ isRemoved, expiresMs }) => expiresMs < nowMs - (isRemoved ? removedMsMin : absentMsMax));
+	const expiredCount = active.filter(({ expiresMs }) => expiresMs < nowMs).length;
+	if (expiredCount * 2 > active.length) return [];
+
+	return admissions.filter(({ isRemoved, expiresMs }) => {
+		const graceMs = isRemoved ? removedMsMin : absentMsMax;
+		return expiresMs < nowMs - graceMs;
+	});
 }

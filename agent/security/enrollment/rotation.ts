@@ -16,22 +16,23 @@ import { caId, createSigner, type SignerAccess, sealFor, unlockSealKey } from ".
 import { clusterTrustDomain } from "./consul-clients.ts";
 import { type Follower, type Followers, renewalWindowMs } from "./follow.ts";
 
-/** Time that a new leader needs to learn which agents are reachable. */
+/** Time that a new leader waits before it continues a rotation, so that it can learn which agents are reachable. */
 const settleMs = 10_000;
 /**
- * A new leader waits longer before it removes unreachable agents, because an agent that has lost its leader backs off
- * between attempts.
+ * Time that a new leader waits before it removes unreachable agents. It is longer than `settleMs`, because an agent
+ * that has lost its leader backs off between attempts to reconnect.
  */
 const removalSettleMs = 60_000;
 /** In an urgent rotation (after a key theft), the time that agents have to trust the new CA. */
 const urgentTrustMs = 60_000;
 /**
- * In an urgent rotation, the time from its start by which agents must have new certificates. Large clusters get longer.
+ * In an urgent rotation, the time from its start by which agents must have new certificates. `renewalWindowMs` is added
+ * to it, so that large clusters get longer.
  */
 const urgentRenewMs = 180_000;
 /**
- * Bounds of the pause between two checks of the agents. The pause grows with the rotation's age, because agents can be
- * offline for months.
+ * Bounds of the pause between two checks of the agents' progress. The pause is the rotation's age divided by
+ * `pauseAgeDivisor`, because an offline agent can hold up a rotation for months.
  */
 const pauseMsMin = 500;
 const pauseMsMax = 30_000;
@@ -44,8 +45,9 @@ const revokedMax = 8;
 const localWrite: WriteOptions = { datacenter: "", token: "" };
 
 /**
- * Returns what an agent must still do before the old CA can be removed, or undefined if it is ready. Unreachable agents
- * do not have to trust the new CA first, because the old one has signed it.
+ * Returns what an agent must still do before the rotation can take its next step, or undefined if it is ready: `trust`
+ * the new CA, or get a `certificate` from it. An unreachable agent does not hold up the first step, because the old CA
+ * has cross-signed the new one, so the agent will accept the new certificates anyway.
  */
 export function pendingAgentNeed(
 	{ signer, rotation }: EnrollmentContent,
@@ -56,24 +58,28 @@ export function pendingAgentNeed(
 	if (rotation === undefined || admission.isRemoved) return undefined;
 
 	const report = follower?.isReachable === true ? follower.report : undefined;
-	if (rotation.next !== undefined)
-		return report === undefined || report.trusts.includes(caId(rotation.next.certificate)) ? undefined : "trust";
+	if (rotation.next !== undefined) {
+		const isReady = report === undefined || report.trusts.includes(caId(rotation.next.certificate));
+		return isReady ? undefined : "trust";
+	}
 
-	// Prefer the agent's own report, because an agent that was killed during a renewal may still have its old
-	// certificate.
+	// Prefer the agent's own report to its admission record, because an agent that was killed during a renewal may still
+	// be using its old certificate. An expired certificate no longer depends on the old CA.
 	const signerId = report?.signerId ?? admission.signerId;
-	return signerId === caId(signer.certificate) || admission.expiresMs <= nowMs ? undefined : "certificate";
+	const needsNoRenewal = signerId === caId(signer.certificate) || admission.expiresMs <= nowMs;
+	return needsNoRenewal ? undefined : "certificate";
 }
 
 /**
- * Returns whether an agent might get its new certificate soon. Other datacenters and Consul agents do not report
- * whether they are reachable.
+ * Returns whether an agent might get its new certificate soon. Other datacenters and Consul agents always might,
+ * because the leader cannot tell whether they are reachable.
  */
 function mayStillRenew(waiting: { readonly admission: AdmissionRecord; readonly isReachable: boolean }): boolean {
 	const { kind, isConsul } = waiting.admission;
 	return waiting.isReachable || kind === "datacenter" || isConsul === true;
 }
 
+/** Returns the `revoked` field of the enrollment record, with the subjects of these CAs added to it. */
 function revocation({ revoked = [], signer }: EnrollmentContent, caCerts: readonly string[]) {
 	const subjectOf = (certificate: string) => new X509Certificate(certificate).subject;
 	// Never revoke the signer's own subject, or the servers would reject every agent.
@@ -81,7 +87,10 @@ function revocation({ revoked = [], signer }: EnrollmentContent, caCerts: readon
 	return { revoked: [...subjects, ...revoked].slice(0, revokedMax) };
 }
 
-/** Returns the public keys of all servers, for which a new CA's key is encrypted. Fails with `ROTATION_REFUSED`. */
+/**
+ * Returns the public keys of all servers by node ID, so that a new secret can be encrypted for each of them. Fails with
+ * `ROTATION_REFUSED` if a server's key is unknown, unless `isUrgent` is set, in which case that server is skipped.
+ */
 export function serverKeys(
 	admissions: readonly AdmissionRecord[],
 	known: ReadonlyMap<string, Follower>,
@@ -91,7 +100,7 @@ export function serverKeys(
 	for (const { nodeId, node, kind, isRemoved, publicKey, keyHash } of admissions) {
 		if (kind !== "server" || isRemoved) continue;
 
-		// Older versions did not store the key, but the server reports it.
+		// Older versions of disco did not store the public key, so fall back to the one that the server reports.
 		const key = publicKey ?? known.get(nodeId)?.report.publicKey;
 		if (key !== undefined && caId(key) === keyHash) keys[nodeId] = key;
 		else if (!isUrgent)
@@ -118,8 +127,14 @@ interface RotationDependencies {
 }
 
 /**
- * Rotates the cluster's CA. The leader takes each step once the agents are ready for it, so a rotation resumes after
- * any crash.
+ * Rotates the cluster's CA in three steps:
+ *
+ * 1. `begin` creates the new CA (`rotation.next`), and agents start to trust it.
+ * 2. Once they do, the new CA becomes the signer, and agents renew their certificates.
+ * 3. Once they have, the old CA is removed.
+ *
+ * The progress is stored in the replicated state, so any leader can resume a rotation after a crash. An urgent rotation
+ * (after a key theft) has deadlines, and removes the agents that miss them.
  */
 export function caRotation(server: Server, deps: RotationDependencies) {
 	const { leadership, clock, logger } = deps;
@@ -128,7 +143,7 @@ export function caRotation(server: Server, deps: RotationDependencies) {
 	let leaderSinceMs = clock.monotonicMs();
 	let timer: Timer | undefined;
 
-	/** Polls the agents' progress while a rotation is under way. */
+	/** Schedules the next check of the agents' progress, if a rotation is in progress and this server is the leader. */
 	function watch(): void {
 		timer?.cancel();
 		const startedMs = table().get().value?.rotation?.startedMs;
@@ -154,7 +169,7 @@ export function caRotation(server: Server, deps: RotationDependencies) {
 	watch();
 
 	return {
-		share: (admission: AdmissionRecord, known: SignerContent) => share(server, deps, admission, known),
+		share: (admission: AdmissionRecord, signer: SignerContent) => share(server, deps, admission, signer),
 		async begin(record: EnrollmentRecord, isUrgent: boolean): Promise<void> {
 			if (await begin(server, deps, record, isUrgent)) watch();
 		},
@@ -172,6 +187,7 @@ export function updateEnrollment(
 	return server.write(localWrite, { kind: "enrollment", change: { kind: "set", content, index: modifyIndex } });
 }
 
+/** Returns the agents that are holding up the rotation, and what each of them must do. */
 function pendingAgents(server: Server, { followers, clock }: RotationDependencies, record: EnrollmentRecord) {
 	const known = followers.all();
 	return server.store.enrollment.admissions().flatMap((admission) => {
@@ -196,8 +212,11 @@ async function step(
 	const ageMs = clock.nowMs() - rotation.startedMs;
 	const waiting = pendingAgents(server, deps, record);
 
+	// First, make the new CA the signer once the agents trust it.
 	if (next !== undefined) {
-		if (waiting.length > 0 && !(rotation.isUrgent && ageMs > urgentTrustMs)) return;
+		const isTrustOverdue = rotation.isUrgent && ageMs > urgentTrustMs;
+		if (waiting.length > 0 && !isTrustOverdue) return;
+
 		// Throws if this server would be unable to sign with the new CA.
 		unlockSealKey(next, signerAccess());
 		if (await updateEnrollment(server, record, { signer: next, rotation: rest }))
@@ -205,12 +224,15 @@ async function step(
 		return;
 	}
 
+	// Then remove the old CA once the agents have new certificates. An urgent rotation stops waiting at its deadline, or
+	// as soon as none of the remaining agents can be expected to renew.
 	const isSettled = clock.monotonicMs() >= leaderSinceMs + removalSettleMs;
-	const isLate = ageMs > urgentRenewMs + renewalWindowMs(server);
-	const isOver = rotation.isUrgent && isSettled && (isLate || !waiting.some(mayStillRenew));
-	if (waiting.length > 0 && !isOver) return;
+	const isRenewalOverdue = ageMs > urgentRenewMs + renewalWindowMs(server);
+	const stopsWaiting = rotation.isUrgent && isSettled && (isRenewalOverdue || !waiting.some(mayStillRenew));
+	if (waiting.length > 0 && !stopsWaiting) return;
 
 	for (const { admission } of waiting) await removeAgent(admission.node);
+
 	const { rotation: _, ...others } = record;
 	const { certificate } = record.signer;
 	const removed = record.authorities.filter((each) => each !== certificate);
@@ -226,14 +248,15 @@ async function step(
 }
 
 /**
- * Gives a new server, which has the key of `known`, the key of the next CA as well. That CA may have become the signer
- * while the server was being admitted.
+ * Gives a newly admitted server access to the CA keys that it did not receive with its admission, which contained only
+ * the key of `admittedWith`. These are the key of the next CA, if a rotation is in progress, and the key of the current
+ * signer, if that has changed in the meantime. Retries if the record is changed concurrently.
  */
 async function share(
 	server: Server,
 	{ signerAccess }: RotationDependencies,
 	{ nodeId, publicKey = "" }: AdmissionRecord,
-	known: SignerContent,
+	admittedWith: SignerContent,
 ): Promise<void> {
 	const withSealKey = (signer: SignerContent): SignerContent => {
 		const sealKey = sealFor(publicKey, unlockSealKey(signer, signerAccess()));
@@ -245,7 +268,7 @@ async function share(
 		if (record === undefined) return;
 
 		const { signer, rotation } = record;
-		const hasNewSigner = signer.sealedKey !== known.sealedKey;
+		const hasNewSigner = signer.sealedKey !== admittedWith.sealedKey;
 		if (!hasNewSigner && rotation?.next === undefined) return;
 
 		const change = {
@@ -257,8 +280,8 @@ async function share(
 }
 
 /**
- * Starts a rotation and returns whether it did. A rotation in progress continues, unless the new one is urgent and the
- * running one is not.
+ * Starts a rotation, and returns whether it did. If one is already in progress, it is left alone, unless it is being
+ * replaced by an urgent one.
  */
 async function begin(
 	server: Server,
@@ -270,25 +293,31 @@ async function begin(
 	requireDataFormat(pool, 4, "rotating the CA");
 
 	const { signer, authorities, rotation } = record;
-	if (rotation !== undefined && (!isUrgent || rotation.isUrgent)) return false;
+	const escalatesToUrgent = isUrgent && rotation?.isUrgent !== true;
+	if (rotation !== undefined && !escalatesToUrgent) return false;
+
+	// In a secondary datacenter, the signer is an intermediate CA, which is not among the trusted roots.
 	if (!authorities.includes(signer.certificate))
 		throw new DiscoError("ROTATION_REFUSED", "the CA belongs to the primary datacenter; run this command there");
 
 	const nowMs = clock.nowMs();
-	// Each CA needs a unique name, because revocation closes connections by that name.
+	// Each CA needs a unique name, because revoking a CA closes the connections whose certificates name it as their
+	// issuer.
 	const commonName = `disco ${datacenter} ${new Date(nowMs).toISOString()}`;
 	const { sealKey: _, ...next } = createSigner(commonName, {
 		nowMs,
 		servers: serverKeys(server.store.enrollment.admissions(), followers.all(), isUrgent),
+		// Have the current CA cross-sign the new one, unless its key was stolen.
 		...(isUrgent ? {} : { previous: { signer, access: signerAccess() } }),
 	});
 
 	if (isUrgent) {
-		// Existing join tokens identify the old CA, with which a thief could impersonate a server.
+		// Delete all join tokens. They make new agents trust the old CA, with whose key a thief could impersonate a server.
 		for (const { id } of server.store.enrollment.tokens())
 			await server.write(localWrite, { kind: "enrollment", change: { kind: "token-delete", id } });
 	}
 
+	// If this replaces a rotation in progress, drop the CA that was created for it.
 	const trusted = authorities.filter((each) => each !== rotation?.next?.certificate);
 	const change = {
 		authorities: [next.certificate, ...trusted],

@@ -7,8 +7,9 @@ import { serverKeys, updateEnrollment } from "./rotation.ts";
 import { isToolToken } from "./tool-tokens.ts";
 
 /**
- * Stores a new secret for the balancers, encrypted for each server that is still a member. Agents see its ID change,
- * and fetch it by renewing their certificates, which a removed agent cannot do. Fails with `ROTATION_REFUSED`.
+ * Stores a new routes key, the secret with which balancers encrypt private keys. It is encrypted separately for each
+ * server that is still a member. Agents notice that the key's ID has changed, and fetch the key by renewing their
+ * certificates, which a removed agent cannot do. Fails with `ROTATION_REFUSED`.
  */
 export async function replaceRoutesKey(
 	key: string,
@@ -20,13 +21,14 @@ export async function replaceRoutesKey(
 
 	const admissions = server.store.enrollment.admissions();
 	const known = followers.all();
+	// An agent that runs an older version of disco cannot fetch the new key, so its balancer would stop working.
 	const outdated = admissions.find(
 		(each) => known.get(each.nodeId)?.report.trusts.includes(routesKeyAbility) === false && runsBalancer(each, server),
 	);
 	if (outdated !== undefined)
 		throw refused(`"${outdated.node}" cannot fetch a new key; upgrade disco on all machines first`);
 
-	const publicKeys = Object.entries(serverKeys(admissions, known, false));
+	const publicKeys = Object.entries(serverKeys(admissions, known, /* isUrgent */ false));
 	const sealed = Object.fromEntries(publicKeys.map(([nodeId, publicKey]) => [nodeId, sealFor(publicKey, key)]));
 
 	const isStored = await updateEnrollment(server, record, { routesKey: { id: routesKeyId(key), sealed } });

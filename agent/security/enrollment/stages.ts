@@ -40,8 +40,8 @@ export interface AgentFacts {
 /** Maximum number of agents that an error lists. */
 const namesMax = 10;
 /**
- * ACL denials are counted for at least this long before they are enforced, because a blocking query may be repeated
- * only every 5 minutes and 20 seconds.
+ * Minimum duration of the `counted` stage, in which ACL denials are only counted. It has to be long enough to see a
+ * request from every client, and a blocking query may be repeated only every 5 minutes and 20 seconds.
  */
 const countedMsMin = 6 * 60_000;
 
@@ -53,7 +53,10 @@ interface ClusterState {
 	readonly record: EnrollmentRecord;
 }
 
-/** Returns the endpoints that turn an open cluster into a secure one, stage by stage. */
+/**
+ * Returns the endpoints that turn an open cluster (one without encryption or ACLs) into a secure one. The cluster
+ * passes through the stages in `clusterStages` one at a time, and advances only when all agents are ready.
+ */
 export function stageEndpoints(
 	server: Server,
 	{
@@ -72,7 +75,10 @@ export function stageEndpoints(
 		readonly logger: Logger;
 	},
 ): Pick<EnrollmentEndpoints, "stage" | "changeStage"> {
-	/** When the current stage began. Only the leader has the counts, so a new leader starts over. */
+	/**
+	 * When the current stage began. It is reset when the leader changes, because the counted denials are kept only in the
+	 * leader's memory.
+	 */
 	let stageSinceMs = clock.monotonicMs();
 	leadership?.observe(() => {
 		stageSinceMs = clock.monotonicMs();
@@ -84,7 +90,8 @@ export function stageEndpoints(
 		const reports = followers.all();
 		const plain = new Set([...reports.values()].flatMap(({ report: { plainPeers = [] } }) => plainPeers));
 
-		// This queries every member of the pool, so it is done only in the stage before gossip is first encrypted.
+		// Finding the agents without the gossip key queries every member of the pool, so do it only in the `joined` stage,
+		// which is the last one before gossip is encrypted.
 		const withoutKey = stage === "joined" ? await settings.withoutKey() : new Set<string>();
 
 		const agents = settings.agents().map((agent) => {
@@ -121,8 +128,8 @@ export function stageEndpoints(
 				);
 
 			const unready = before.agents.filter(({ lacks }) => lacks !== "");
-			// Going back is always safe, except that agents can stop using TLS only once the servers accept plaintext
-			// traffic.
+			// Returning to the previous stage needs no ready agents, with one exception: agents may leave the `used` stage,
+			// and so stop using TLS, only once all servers accept plaintext traffic again.
 			const needsReadyAgents = direction === "next" || before.stage === "used";
 			if (needsReadyAgents && !isForced && unready.length > 0) throw refused(notReadyMessage(unready, stage));
 			if (stage === "enforced" && !isForced) requireCounted(clock.monotonicMs() - stageSinceMs);
@@ -142,28 +149,35 @@ export function stageEndpoints(
 	};
 }
 
+/** Fails if the `counted` stage has not lasted long enough to show which requests would be denied. */
 function requireCounted(countedMs: number): void {
 	if (countedMs >= countedMsMin) return;
 	const [counted, left] = [Math.floor(countedMs / 1000), Math.ceil((countedMsMin - countedMs) / 1000)];
 	throw refused(
-		`access control has counted requests for only ${counted} s, and a client that uses blocking queries may send one only every 6 minutes; try again in ${left} s, or begin the last stage now with -force`,
+		`access control has counted requests for only ${counted} s, but a client that uses blocking queries may send a request only every 6 minutes; try again in ${left} s, or begin the last stage now with -force`,
 	);
 }
 
 function requireStage({ stage }: EnrollmentRecord): ClusterStage {
 	if (stage !== undefined) return stage;
-	throw new DiscoError("STAGE_NONE", "this cluster was secure from the start; disco cluster status shows its agents");
+	throw new DiscoError(
+		"STAGE_NONE",
+		"this cluster was secure from the start; run disco cluster status to list its agents",
+	);
 }
 
 type Readiness = Pick<StagedAgent, "lacks"> & Partial<StagedAgent>;
 
-/** Returns what an agent still needs before the next stage. */
+/**
+ * Returns whether an agent is ready for the stage after `stage`. `lacks` gives the reason why it is not, or is empty if
+ * it is ready. `isMoving` is set if the agent will become ready without an operator's help.
+ */
 export function readiness(
 	stage: ClusterStage,
 	{ isServer, isDisco, isAlive }: PoolAgent,
 	{ admission, follower, hasKey, isPlain }: AgentFacts,
 ): Readiness {
-	// In the first stage only servers join, because every server must be able to admit agents.
+	// Only servers have to join in the first stage. They go first because every server must be able to admit agents.
 	if (stage === "offered" && !isServer) return { lacks: "" };
 
 	if (!isAlive) return { lacks: "it is not reachable; start it, or remove it with disco force-leave" };
@@ -172,7 +186,7 @@ export function readiness(
 	if (admission === undefined || admission.isRemoved) {
 		const kind = isServer ? "server" : "client";
 		return {
-			lacks: `it has not joined; on that machine, run the command that disco cluster token create ${kind} prints`,
+			lacks: `it has not joined; run disco cluster token create ${kind}, then run the printed command on that machine`,
 		};
 	}
 
@@ -182,7 +196,10 @@ export function readiness(
 	return hasKey ? { lacks: "" } : { lacks: "it does not have the gossip key yet", isMoving: true };
 }
 
-/** Consul agents report nothing, but the pool knows their keys and the servers know their connections. */
+/**
+ * Returns why a Consul agent is not ready, or an empty string if it is. Consul agents do not report their state, so
+ * this relies on what the gossip pool knows about their keys and what the servers know about their connections.
+ */
 function consulAgentProblem(stage: ClusterStage, { hasKey, isPlain }: Pick<AgentFacts, "hasKey" | "isPlain">): string {
 	const advice =
 		"it is a Consul agent; generate its configuration with disco cluster token create -consul, and restart it";

@@ -2,9 +2,9 @@ import type { AclEndpoints, AclToken, AclTokenInput } from "../../endpoints/inde
 import { type Tool, toolName, tools } from "../identity/index.ts";
 
 /**
- * The policy templates of the tools on each machine. disco-template may not read keys, because a client's join token
- * would otherwise give access to all keys. `builtin/dns` lets it look up services and nodes, including those in other
- * datacenters (see `remoteTokenMapper`).
+ * The policy template for the token of each tool on a machine. disco-template gets no access to keys, because anyone
+ * with a client join token could otherwise read all keys. `builtin/dns` lets it look up services and nodes, including
+ * those in other datacenters (see `remoteTokenMapper`).
  */
 const templates: Readonly<Record<Tool, string>> = {
 	registrator: "disco/registrator",
@@ -37,11 +37,12 @@ export async function createToolTokens(
 	const tokens = new Map<Tool, AclToken>();
 	for (const tool of tools) {
 		if (tool === "balancer" && !hasBalancer) continue;
-		tokens.set(tool, await acl.setToken(toolTokenInput(tool, node), true, { datacenter: "", token: "" }));
+		tokens.set(tool, await acl.setToken(toolTokenInput(tool, node), /* isNew */ true, { datacenter: "", token: "" }));
 	}
 	return tokens;
 }
 
+/** Returns whether the token has the policy template of this tool. */
 export function isToolToken(tool: Tool, token: Pick<AclToken, "templatedPolicies"> | undefined): boolean {
 	return token?.templatedPolicies.some(({ template }) => template === templates[tool]) === true;
 }

@@ -15,6 +15,7 @@ import {
 	responseBytesMax,
 } from "./messages.ts";
 
+/** Timeout for connecting to a server, and again for its response. */
 const attemptMsMax = 10_000;
 /** Errors mention a clock difference only if it is larger than this. */
 const clockDifferenceMsMax = 60_000;
@@ -33,7 +34,7 @@ const untrustedCaCodes: ReadonlySet<string> = new Set([
 
 const unreachableCodes: ReadonlySet<string> = new Set(["EHOSTUNREACH", "ENETUNREACH", "ECONNREFUSED"]);
 
-/** A new agent. */
+/** An agent that requests a certificate, either to join the cluster or to renew its current one. */
 export interface Applicant {
 	readonly node: string;
 	readonly nodeId: string;
@@ -66,8 +67,8 @@ export function askToJoin(token: JoinToken, applicant: Applicant): Promise<Admis
 }
 
 /**
- * Requests a new certificate with the agent's own token. This works even after the old certificate has expired. Fails
- * like `askToJoin`.
+ * Requests a new certificate with the agent's own ACL token. This works even after the old certificate has expired.
+ * Fails like `requestJoin`.
  */
 export function askToRenew(
 	cluster: Cluster,
@@ -87,6 +88,10 @@ export function askToRenew(
 	});
 }
 
+/**
+ * Tries each server in turn until one admits the agent. The error messages in this file call the server "it", because
+ * this function prefixes each with the server's address.
+ */
 async function tryServers(
 	servers: readonly string[],
 	tryServer: (address: string) => Promise<Admission>,
@@ -109,8 +114,8 @@ async function tryServers(
 }
 
 /**
- * Reads the certificates that a server presents, without sending it anything, and returns the CA that the token
- * identifies.
+ * Returns the CA certificate whose hash is in the join token, from the chain that a server presents. The connection is
+ * not verified yet, so nothing is sent over it.
  */
 async function findCa(address: string, token: JoinToken): Promise<string> {
 	const socket = await connectTls(address, { rejectUnauthorized: false });
@@ -120,7 +125,9 @@ async function findCa(address: string, token: JoinToken): Promise<string> {
 	const wanted = Buffer.from(token.authorityHash);
 	const ca = presented.find((certificate) => wanted.equals(caHash(certificate.toString())));
 	if (ca === undefined)
-		throw new Error("it does not belong to the cluster of this token (it has a different CA); nothing was sent");
+		throw new Error(
+			"it does not belong to the cluster that issued this token (it has a different CA); nothing was sent",
+		);
 
 	const behindMs = Date.parse(ca.validFrom) - Date.now();
 	if (behindMs > 0)
@@ -137,6 +144,7 @@ export interface Cluster {
 	readonly domain: string;
 }
 
+/** Sends a join request to one server, after verifying the server's certificate against the cluster's CAs. */
 async function requestAdmission(
 	address: string,
 	{ authorities, datacenter, domain }: Cluster,
@@ -145,13 +153,16 @@ async function requestAdmission(
 ): Promise<Admission> {
 	const socket = await connectTls(address, {
 		ca: [...authorities],
-		// The CA in a join token may be known only from a certificate that a previous CA has signed.
+		// Accept a trusted certificate that is not self-signed. After a rotation, the server may present the join token's
+		// CA only as a certificate that the previous CA has cross-signed.
 		allowPartialTrustChain: true,
 		rejectUnauthorized: true,
-		// Without this, a client of the same cluster could impersonate a server.
+		// Only server certificates contain this name. Without this check, a client of the same cluster could impersonate a
+		// server.
 		servername: `server.${datacenter}.${domain}`,
 	});
 
+	// Sign a value that is unique to this TLS connection, which proves possession of the key and prevents replays.
 	const binding = socket.exportKeyingMaterial(bindingBytes, bindingLabel, Buffer.alloc(0));
 	const publicKey = exportPublicKey(applicant.privateKey);
 	const request: JoinRequest = {
@@ -165,6 +176,7 @@ async function requestAdmission(
 
 	socket.write(`${JSON.stringify(request)}\n`);
 	const { error, mayChange, admission } = parseResponse(await readResponse(socket));
+	// A plain error makes the caller try the next server, whereas `JOIN_REFUSED` is final.
 	if (admission === undefined) throw mayChange === true ? new Error(error) : new DiscoError("JOIN_REFUSED", error);
 
 	const certificate = new X509Certificate(admission.certificate);
@@ -182,7 +194,7 @@ function parseResponse(text: string): JoinResponse {
 	try {
 		return JSON.parse(text) as JoinResponse;
 	} catch {
-		// The parser's message would quote part of the response, which contains secrets.
+		// Do not include the parser's message, because it would quote part of the response, which contains secrets.
 		throw new Error("its response is incomplete");
 	}
 }
@@ -206,13 +218,14 @@ async function connectTls(address: string, options: ConnectionOptions): Promise<
 
 		if (timeout.aborted)
 			throw new Error(`it did not respond within ${attemptMsMax / 1_000} s; ${unreachableAdvice(port)}`);
-		if (unreachableCodes.has(errorCode(error) ?? ""))
-			throw new Error(`${errorMessage(error)}; ${unreachableAdvice(port)}`);
-		throw clockErrorCodes.has(errorCode(error) ?? "")
-			? new Error(
-					`${errorMessage(error)} according to this machine's clock (${new Date().toISOString()}); is the clock correct?`,
-				)
-			: error;
+
+		const code = errorCode(error) ?? "";
+		if (unreachableCodes.has(code)) throw new Error(`${errorMessage(error)}; ${unreachableAdvice(port)}`);
+		if (clockErrorCodes.has(code))
+			throw new Error(
+				`${errorMessage(error)} according to this machine's clock (${new Date().toISOString()}); is the clock correct?`,
+			);
+		throw error;
 	}
 
 	if (socket.alpnProtocol === joinProtocol) return socket;
@@ -260,7 +273,10 @@ function collectChain(leaf: DetailedPeerCertificate): readonly X509Certificate[]
 	return chain;
 }
 
-/** Returns a note about the difference between two clocks, or an empty string if the difference is small. */
+/**
+ * Returns a note about the difference between two clocks, to append to an error message. It is empty if the difference
+ * is small, or if the other side did not send its time (`theirsMs` is 0).
+ */
 export function clockHint(theirsMs: number, oursMs: number): string {
 	const differenceMs = Math.abs(theirsMs - oursMs);
 	if (theirsMs === 0 || differenceMs <= clockDifferenceMsMax) return "";

@@ -5,7 +5,7 @@ import type { Identity } from "./identity.ts";
 import { createSealKey, seal } from "./seal.ts";
 import { type Signer, signAgentCertificate, toCaKey } from "./signer.ts";
 
-/** The first server of a datacenter. */
+/** The inputs for creating the identity of a datacenter's first server, which has no other server to admit it. */
 export interface FirstServer
 	extends Pick<
 		Identity,
@@ -21,14 +21,14 @@ export interface FirstServer
 		| "incarnation"
 	> {
 	readonly signer: Signer & { readonly sealKey: string };
-	/** See `CertifiedAgent.addresses`. */
+	/** The addresses at which other machines reach the server's HTTPS API. They are included in its certificate. */
 	readonly addresses: readonly string[];
 	readonly nowMs: number;
 	/** The token that the datacenter uses to replicate from the primary. */
 	readonly replication?: string;
 }
 
-/** A CA that agents already use, in PEM format. */
+/** An existing CA that the operator provides because agents already use it. Both fields are in PEM format. */
 export interface GivenCa {
 	readonly certificate: string;
 	readonly privateKey: string;

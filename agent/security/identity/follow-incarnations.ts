@@ -4,17 +4,21 @@ import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 
 /**
- * A client agent switches after it has seen no server of its own incarnation for this long, because updates about
- * members arrive one by one.
+ * A client agent switches to a newer incarnation only after all servers of its own have been gone for this long. The
+ * delay is needed because gossip reports changes to members one by one.
  */
 const absentMs = 2_000;
 /**
- * A newer incarnation that runs alongside the agent's own for this long is a copy, not a successor. Gossip detects
- * failed servers much sooner, so they cannot be mistaken for running ones.
+ * A newer incarnation that runs alongside the agent's own for this long is treated as a copy of the cluster, not as its
+ * replacement. Gossip detects failed servers much sooner, so the agent's own servers are really still running.
  */
 const copyAfterMs = 120_000;
 /** Interval at which the error about two incarnations is logged again. */
 const reportMs = 600_000;
+/**
+ * Delay between a change in the pool and the next check. It is also the polling interval while another incarnation is
+ * present.
+ */
 const checkDelayMs = 500;
 /** Maximum number of copies that an agent remembers. */
 const copiesMax = 16;
@@ -34,15 +38,19 @@ export interface IncarnationFollower {
 }
 
 /**
- * Logs servers that belong to other incarnations, and switches a client agent to a newer incarnation once all servers
- * of its own are gone. An agent never switches back, so that its writes are not split between two clusters.
+ * Keeps an agent attached to the right incarnation of its cluster. Restoring a backup creates a new incarnation with a
+ * higher number, so the gossip pool can contain servers with different data.
+ *
+ * A client agent switches to a newer incarnation once all servers of its own are gone. It never switches back, so that
+ * its writes are not split between two clusters. Servers never switch. Any agent logs an error while it sees servers of
+ * another incarnation.
  */
 export function followIncarnations(
 	start: IncarnationChoice,
 	deps: {
 		readonly isServer: boolean;
 		readonly members: () => readonly TaggedMember[];
-		/** Stores the change and then applies it to the agent. */
+		/** Stores the new choice, and then applies it to the agent. */
 		readonly keep: (choice: Required<IncarnationChoice>) => Promise<void>;
 		readonly clock: Clock;
 		readonly logger: Logger;
@@ -69,18 +77,23 @@ export function followIncarnations(
 		const hasOwn = alive.has(own.incarnation);
 		const others = [...alive.keys()].filter((each) => each !== own.incarnation);
 
-		since = new Map(others.map((each) => [each, (hasOwn === hadOwn ? since.get(each) : undefined) ?? nowMs]));
+		const sinceMs = (incarnation: number) => (hasOwn === hadOwn ? since.get(incarnation) : undefined) ?? nowMs;
+		since = new Map(others.map((each) => [each, sinceMs(each)]));
 		hadOwn = hasOwn;
 
 		const aliveForAtLeast = (ms: number) => others.filter((each) => nowMs - (since.get(each) ?? nowMs) >= ms);
 		const isSuccessor = (each: number) => !isServer && each > own.incarnation && !own.copies.includes(each);
-		const due = aliveForAtLeast(hasOwn ? copyAfterMs : absentMs).filter(isSuccessor);
+		const newer = aliveForAtLeast(hasOwn ? copyAfterMs : absentMs).filter(isSuccessor);
 
-		if (due.length > 0 && hasOwn) await change({ ...own, copies: [...own.copies, ...due].slice(-copiesMax) });
-		else if (due.length > 0) {
-			await change({ ...own, incarnation: Math.max(...due) });
+		if (newer.length === 0) {
+			report(aliveForAtLeast(absentMs).flatMap((each) => alive.get(each) ?? []));
+		} else if (hasOwn) {
+			// The agent's own servers are still running, so the newer incarnations are copies.
+			await change({ ...own, copies: [...own.copies, ...newer].slice(-copiesMax) });
+		} else {
+			await change({ ...own, incarnation: Math.max(...newer) });
 			logger.warn(`this agent's servers are gone; from now on it uses only ${describeIncarnation(own.incarnation)}`);
-		} else report(aliveForAtLeast(absentMs).flatMap((each) => alive.get(each) ?? []));
+		}
 
 		return others.length > 0;
 	}
@@ -90,6 +103,7 @@ export function followIncarnations(
 		own = next;
 	}
 
+	// Logs the servers of other incarnations, unless the same ones were logged recently.
 	function report(servers: readonly string[]): void {
 		const names = servers.toSorted().join(", ");
 		const atMs = clock.monotonicMs();
@@ -120,6 +134,7 @@ export function followIncarnations(
 			});
 	}
 
+	// Schedules a check. If one is running, another follows it.
 	function changed(): void {
 		if (isChecking) hasChanged = true;
 		else if (!isClosed) timer ??= clock.after(checkDelayMs, run);

@@ -26,28 +26,33 @@ export interface Identity {
 	readonly gossipKey: string;
 	/** Gossip addresses of other agents. */
 	readonly join: readonly string[];
-	/** The RPC addresses (`host:port`) of some servers, for when gossip cannot reach the agent. */
+	/**
+	 * The RPC addresses (`host:port`) of some servers, which the agent uses when it cannot find servers through gossip.
+	 */
 	readonly servers: readonly string[];
 	readonly tokens: IdentityTokens;
 	/**
-	 * The secret with which balancers seal private keys, in base64. It exists only in a cluster created by
+	 * The secret with which balancers encrypt private keys, in base64. It exists only in a cluster created by
 	 * `disco cluster init -balancers`, and is never stored in plaintext in the replicated state.
 	 */
 	readonly routesKey?: string;
 	/** Absent in the primary datacenter. */
 	readonly primary?: PrimaryDatacenter;
-	/** Present only on servers, because they sign certificates. */
+	/** The CA's signing key. Present only on servers, because they sign certificates. */
 	readonly authorityKey?: CaKey;
 	/**
-	 * How far a previously open cluster has come in being secured. Absent in a cluster that was secure from the start.
+	 * The stage that a cluster that started without security has reached in being secured. Absent in a cluster that was
+	 * secure from the start.
 	 */
 	readonly stage?: ClusterStage;
 	/**
-	 * Identifies the restore of the cluster that this agent belongs to (see incarnation.ts). Absent if the cluster was
-	 * never restored.
+	 * Identifies the backup restore that created the agent's cluster (see lib/api/incarnation.ts). Absent if the cluster
+	 * was never restored.
 	 */
 	readonly incarnation?: number;
-	/** See `IncarnationChoice.copies`. */
+	/**
+	 * Newer incarnations that this agent must never switch to, because they are copies that have run alongside its own.
+	 */
 	readonly copies?: readonly number[];
 	/** Present only on the first server, until it has created the cluster. */
 	readonly founding?: Founding;
@@ -87,7 +92,7 @@ export interface PrimaryDatacenter {
 	readonly servers: readonly string[];
 }
 
-/** The data that the first server writes into the new state. */
+/** The data that the first server needs to initialize a new cluster's replicated state. */
 export interface Founding {
 	/** Empty in secondary datacenters, which replicate their tokens from the primary. */
 	readonly managementToken: string;
@@ -98,15 +103,15 @@ export interface Founding {
 }
 
 /**
- * The encrypted private key that signs certificates, and the key that decrypts it. The replicated state holds only the
- * encrypted key. A server stores it here as well, because it must be able to renew its own certificate when no other
- * server responds.
+ * The encrypted private key that signs certificates (`sealed`), and the key that decrypts it (`sealKey`). The
+ * replicated state holds only the encrypted key. A server stores that here as well, because it must be able to renew
+ * its own certificate when no other server responds.
  */
 export interface CaKey {
 	readonly sealed: string;
 	readonly sealKey: string;
 	/**
-	 * `Signer.certificate` and `Signer.chain`. They are absent until the first CA rotation; until then, the last of
+	 * The signer's certificate and chain. They may be absent until the first CA rotation, in which case the last of
 	 * `Identity.authorities` is the signer.
 	 */
 	readonly certificate?: string;
@@ -162,12 +167,14 @@ export async function writeIdentity(dataDir: string, identity: Identity): Promis
 	makeDirs(join(dataDir, "cluster"), 0o700);
 
 	const secrets = new Map(tools.map((tool) => [toolTokenPath(dataDir, tool), identity.tokens[tool]]));
-	for (const [path, secret] of secrets.set(routesKeyPath(dataDir), identity.routesKey)) {
+	secrets.set(routesKeyPath(dataDir), identity.routesKey);
+	for (const [path, secret] of secrets) {
 		if (secret === undefined) await rm(path, { force: true });
 		else await writeFileAtomic(path, `${secret}\n`, fileModes);
 	}
 
-	// Write the identity last, because an interrupted command starts over only if the identity is missing.
+	// Write the identity last. Its presence marks the setup as complete, so an interrupted command starts over and writes
+	// all files again.
 	await writeIdentityFile(dataDir, identity);
 }
 

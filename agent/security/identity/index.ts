@@ -1,4 +1,6 @@
-/** Joining a cluster created by `disco cluster init`, and the identity that each of its agents stores. */
+/**
+ * Implements joining a cluster created by `disco cluster init`, and the identity file that each of its agents stores.
+ */
 
 export {
 	incarnationTag,

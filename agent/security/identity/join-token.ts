@@ -4,7 +4,7 @@ import { DiscoError } from "../../../lib/errors.ts";
 /** Admits a new agent or datacenter to a cluster, and lets the newcomer recognize that cluster. */
 export interface JoinToken {
 	readonly kind: "server" | "client" | "datacenter";
-	/** 8 characters. The ID is not secret and appears in token lists. */
+	/** 4 bytes in hexadecimal. The ID is not secret and appears in token lists. */
 	readonly id: string;
 	/** 16 bytes. */
 	readonly secret: Uint8Array;
@@ -21,12 +21,19 @@ export interface JoinToken {
 
 /** Secret scanners recognize tokens by this prefix. */
 const prefix = "disco-join-1-";
+/** The position in this list is the kind's encoding, so the order must not change. */
 const kinds = ["server", "client", "datacenter"] as const;
+/** Sizes of the binary fields in bytes. */
 const sizes = { id: 4, secret: 16, hash: 32, checksum: 4 };
 const fixedBytes = 1 + sizes.id + sizes.secret + sizes.hash;
 /** Maximum length of a token. It leaves room for three addresses of 100 characters. */
 const lengthMax = 1_000;
 
+/**
+ * Encodes a token as `disco-join-1-` followed by these fields in base64url: the kind (1 byte), ID, secret, CA hash, a
+ * list of strings, and a checksum. The strings are separated by newlines: datacenter, domain, the new datacenter (only
+ * in a datacenter token), and the server addresses.
+ */
 export function encodeJoinToken(token: JoinToken): string {
 	const { kind, id, secret, authorityHash, datacenter, newDatacenter = "", domain, servers } = token;
 	const names = kind === "datacenter" ? [datacenter, domain, newDatacenter] : [datacenter, domain];
@@ -59,6 +66,7 @@ export function decodeJoinToken(text: string): JoinToken {
 	const part = (start: number, size: number) => body.subarray(start, start + size);
 	const kind = kinds[body[0] ?? 0];
 	if (kind === undefined) throw invalid("a newer version of disco created it; upgrade disco on this machine");
+
 	const [datacenter = "", domain = "", ...others] = body.subarray(fixedBytes).toString().split("\n");
 	const [newDatacenter = "", ...servers] = kind === "datacenter" ? others : ["", ...others];
 

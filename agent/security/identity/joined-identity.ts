@@ -2,7 +2,7 @@ import type { Identity } from "./identity.ts";
 import type { Admission } from "./messages.ts";
 import type { NewAgent } from "./new-agent.ts";
 
-/** Returns the identity of an agent that was admitted. */
+/** Builds an agent's identity from its own ID and key, and from the servers' response to its join request. */
 export function joinedIdentity(node: string, { nodeId, privateKey }: NewAgent, admission: Admission): Identity {
 	const { tokens, authorityKey, kind, ...rest } = admission;
 	return {

@@ -4,7 +4,7 @@ import type { ClusterStage } from "../../../lib/api/index.ts";
 import { decodeBody, integer, objectOf, text } from "../../../lib/json/index.ts";
 import type { CaKey, IdentityTokens, PrimaryDatacenter } from "./identity.ts";
 
-/** The ALPN protocol that an agent without a certificate uses on the server port to ask to join. */
+/** The ALPN protocol with which an agent that has no certificate sends a join request to the server port. */
 export const joinProtocol = "disco/join";
 /**
  * Label of the channel binding, a value that both sides derive from their TLS connection. The new agent signs it, so a
@@ -21,11 +21,11 @@ export interface JoinRequest {
 	/** ID and secret (base64) of the join token. */
 	readonly tokenId: string;
 	readonly secret: string;
-	/** The agent's own token. An agent whose certificate has expired sends it instead of a join token. */
+	/** The agent's own ACL token. An agent that renews its certificate sends it instead of a join token. */
 	readonly agentToken: string;
 	readonly nodeId: string;
 	readonly node: string;
-	/** PEM. */
+	/** The agent's public key in PEM format. */
 	readonly publicKey: string;
 	/** The channel binding, signed with the private key, in base64. */
 	readonly signature: string;
@@ -33,13 +33,13 @@ export interface JoinRequest {
 	readonly clockMs: number;
 }
 
-/** A request in the form in which a server forwards it to the leader. */
+/** A join request as a server forwards it to the leader, with details of the connection that it arrived on. */
 export interface BoundJoinRequest extends JoinRequest {
 	/** The channel binding that the new agent signed, in base64. */
 	readonly binding: string;
 	/** The address that the agent connected from. */
 	readonly from?: string;
-	/** Proves that a server has seen this address: see `addressProof`. */
+	/** Proves that a server saw the connection come from this address (see `addressProof`). */
 	readonly fromProof?: string;
 }
 
@@ -59,15 +59,15 @@ export interface Admission {
 	readonly servers: readonly string[];
 	/** Absent if the agent is only renewing its certificate. */
 	readonly tokens?: IdentityTokens;
-	/** See `Identity.routesKey`. A renewal includes it only after the key has been rotated. */
+	/** The secret with which balancers encrypt private keys. A renewal includes it only after it has been rotated. */
 	readonly routesKey?: string;
 	/** Absent for agents of the primary datacenter. */
 	readonly primary?: PrimaryDatacenter;
-	/** Only for servers. */
+	/** The CA's signing key. Sent only to new servers. */
 	readonly authorityKey?: CaKey;
-	/** See `Identity.incarnation`. */
+	/** Identifies the backup restore that created the cluster. Absent if the cluster was never restored. */
 	readonly incarnation?: number;
-	/** See `Identity.stage`. */
+	/** The current stage of securing a cluster that started without security. Absent in other clusters. */
 	readonly stage?: ClusterStage;
 }
 
@@ -104,8 +104,9 @@ export function decodeBoundJoinRequest(line: string): BoundJoinRequest {
 }
 
 /**
- * Returns whether the request's sender holds the private key for `publicKey`. The size of the signed value is checked,
- * so that other data signed with the key, such as a TLS handshake, cannot be substituted.
+ * Returns whether the request's signature proves that its sender holds the private key for `publicKey`. The signed
+ * value must have the size of a channel binding, so that an attacker cannot substitute other data that was signed with
+ * the key, such as a TLS handshake.
  */
 export function isSigned({ publicKey, signature, binding }: BoundJoinRequest): boolean {
 	const signed = Buffer.from(binding, "base64");
@@ -118,9 +119,9 @@ export function isSigned({ publicKey, signature, binding }: BoundJoinRequest): b
 }
 
 /**
- * Returns the HMAC with which the server that a new agent connected to vouches for the agent's address to the leader.
- * Without it, any agent could call the leader directly, get a certificate for another machine's address, and
- * impersonate that machine's HTTPS API.
+ * Returns an HMAC of the address that a new agent connected from. The server that accepted the connection sends it to
+ * the leader, and only servers have `sealKey`. Without this proof, any agent could call the leader directly, get a
+ * certificate for another machine's address, and impersonate that machine's HTTPS API.
  */
 export function addressProof(
 	{ binding, from = "" }: Pick<BoundJoinRequest, "binding" | "from">,
@@ -135,6 +136,8 @@ export function addressProof(
  */
 export function provenAddresses(request: BoundJoinRequest, sealKey: string): readonly string[] {
 	const { from = "", fromProof = "" } = request;
-	const [given, expected] = [Buffer.from(fromProof), Buffer.from(addressProof(request, sealKey))];
-	return isIP(from) !== 0 && given.length === expected.length && timingSafeEqual(given, expected) ? [from] : [];
+	const actual = Buffer.from(fromProof);
+	const expected = Buffer.from(addressProof(request, sealKey));
+	const isProven = isIP(from) !== 0 && actual.length === expected.length && timingSafeEqual(actual, expected);
+	return isProven ? [from] : [];
 }

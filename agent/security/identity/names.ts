@@ -12,8 +12,8 @@ export function datacenterOfEntry(node: string): string {
 }
 
 /**
- * Returns the error message for an invalid node name. An agent's token has a node identity, which allows only certain
- * characters.
+ * Returns the error message for an invalid node name. Node names are restricted because an agent's token has an ACL
+ * node identity, which allows only these characters.
  */
 export function invalidNodeNameMessage(node: string): string {
 	return `the node name "${node}" contains characters other than lowercase letters, digits, - and _; choose a different name with -node`;

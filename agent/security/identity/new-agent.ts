@@ -11,8 +11,8 @@ export interface NewAgent {
 }
 
 /**
- * A new datacenter's CA requests admission like an agent, but uses a separate file, because it must never share an
- * agent's ID and key.
+ * The files that hold the ID and key during a join. A new datacenter's CA requests admission like an agent, but uses a
+ * separate file, because it must never share an agent's ID and key.
  */
 const fileNames = { agent: "new-agent.json", datacenter: "new-datacenter.json" } as const;
 
@@ -21,9 +21,9 @@ function newAgentPath(dataDir: string, kind: keyof typeof fileNames): string {
 }
 
 /**
- * Returns the ID and key with which an agent asks to join. They are stored before the request is sent. If the agent is
- * killed before it has stored the response, it retries with the same key, and the servers recognize it even though its
- * join token is used up.
+ * Returns the ID and key for an agent's join request. If `nodeId` is empty, a random one is used. They are stored
+ * before the request is sent, so an agent that is killed before it has stored the response retries with the same key.
+ * The servers then recognize it even though its join token is used up.
  */
 export async function loadOrCreateNewAgent(
 	dataDir: string,
@@ -52,7 +52,7 @@ async function readNewAgent(path: string): Promise<NewAgent | undefined> {
 		const { nodeId, privateKey } = JSON.parse(await readFile(path, "utf8")) as Record<string, string>;
 		return nodeId === undefined ? undefined : { nodeId, privateKey: createPrivateKey(privateKey ?? "") };
 	} catch {
-		// The file is missing or damaged. A new key costs only one more use of the join token.
+		// The file is missing or damaged, so let the caller create a new key. At worst, that uses the join token once more.
 		return undefined;
 	}
 }

@@ -3,8 +3,8 @@ import { unsealOwn } from "./seal.ts";
 import type { SignerAccess } from "./signer.ts";
 
 /**
- * An agent lists this in `FollowReport.trusts` if it can fetch a new routes key. It is not a separate field because
- * servers up to 0.4.0 would reject one.
+ * An agent adds this marker to `FollowReport.trusts` to announce that it can fetch a new routes key (the balancers'
+ * secret). It is not a separate field because servers up to 0.4.0 reject unknown fields.
  */
 export const routesKeyAbility = "routes-key";
 
@@ -14,8 +14,8 @@ export function routesKeyId(key: string): string {
 }
 
 /**
- * Decrypts this server's sealed copy of a rotated routes key. Returns undefined if it has no copy because it joined
- * later.
+ * Decrypts this server's copy of a rotated routes key. Returns undefined if the key was never rotated, or if this
+ * server has no copy because it joined after the rotation.
  */
 export function unsealRoutesKey(
 	rotated: { readonly sealed: Readonly<Record<string, string>> } | undefined,

@@ -20,7 +20,10 @@ export function createSealKey(): string {
 	return randomBytes(32).toString("base64");
 }
 
-/** Encrypts a string, so that a snapshot of the state alone does not reveal it. */
+/**
+ * Encrypts a string with AES-256-GCM, so that a snapshot of the state alone does not reveal it. The result is the
+ * nonce, the authentication tag and the ciphertext, in base64.
+ */
 export function seal(text: string, key: string): string {
 	const nonce = randomBytes(nonceBytes);
 	const cipher = createCipheriv(algorithm, Buffer.from(key, "base64"), nonce);
@@ -42,7 +45,8 @@ export function unseal(sealed: string, key: string): string {
 
 /**
  * Encrypts a string so that only the agent with this public key (P-256, PEM) can read it. Each string gets its own key,
- * derived by ECDH from an ephemeral key pair and the agent's key.
+ * derived by ECDH from an ephemeral key pair and the agent's key. The result is the ephemeral public key and the output
+ * of `seal`, joined by a dot.
  */
 export function sealFor(publicKey: string, text: string): string {
 	const ephemeral = generateKeyPairSync("ec", { namedCurve: "P-256" });

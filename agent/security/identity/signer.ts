@@ -7,12 +7,13 @@ import { createSealKey, seal, sealFor, unseal, unsealOwn } from "./seal.ts";
 
 /** Validity in days of an agent's certificate. Agents renew it after a third of this time. */
 const certificateDays = 90;
+/** Validity in days of a CA's certificate. */
 const caDays = 3650;
 /** Certificates are backdated by this much, so that agents with slow clocks accept them. */
 const slowClockMsMax = 3_600_000;
 /**
- * Node names that can be part of a DNS name. Other names must stay out of certificates, because servers search the text
- * of all of a certificate's names.
+ * Matches node names that can be part of a DNS name. Other names are left out of a certificate's DNS names, because
+ * servers identify a peer by searching the text of those names, and special characters could fake a match.
  */
 const dnsPattern = /^[\w.-]{1,63}$/;
 /**
@@ -22,13 +23,20 @@ const dnsPattern = /^[\w.-]{1,63}$/;
 const chainMax = 8;
 
 /**
- * The key that signs agent certificates, as stored in the replicated state (`SignerContent` in
- * agent/state/enrollment-records.ts).
+ * The CA that signs agent certificates, as stored in the replicated state (`SignerContent` in
+ * agent/state/enrollment-records.ts). Its private key is encrypted ("sealed") with a symmetric seal key, which only
+ * servers have, so a snapshot does not reveal it.
  */
 export interface Signer {
 	readonly certificate: string;
+	/** The certificates that link this CA to previous CAs, or to the primary datacenter's CA. */
 	readonly chain: readonly string[];
+	/** The CA's private key, encrypted with the seal key. */
 	readonly sealedKey: string;
+	/**
+	 * The seal key, encrypted with each server's public key, by node ID. A server without an entry has the seal key in
+	 * its identity file.
+	 */
 	readonly sealKeys: Readonly<Record<string, string>>;
 }
 
@@ -37,11 +45,11 @@ export interface SignerAccess {
 	readonly nodeId: string;
 	/** The private key of the server's certificate in PEM. */
 	readonly privateKey: string;
-	/** `CaKey.sealKey`. */
+	/** The seal key from the identity file. It is used if the signer has no entry for this server in `sealKeys`. */
 	readonly sealKey: string;
 }
 
-/** Number of IDs to cache. The leader compares thousands of agents with the same few CAs. */
+/** Number of CA IDs to cache. The leader computes the IDs of the same few CAs for each of thousands of agents. */
 const cachedIdsMax = 32;
 const idCache = new BoundedMap<string, string>({ entriesMax: cachedIdsMax });
 
@@ -68,8 +76,9 @@ export function unlockSealKey(signer: Signer, { nodeId, privateKey, sealKey }: S
 	if (last?.nodeId === nodeId && last.privateKey === privateKey && last.sealKey === sealKey) return last.found;
 
 	const { sealedKey, sealKeys } = signer;
-	const given = Object.hasOwn(sealKeys, nodeId) ? sealKeys[nodeId] : undefined;
-	const found = given === undefined ? sealKey : unsealOwn(given, privateKey);
+	const encrypted = Object.hasOwn(sealKeys, nodeId) ? sealKeys[nodeId] : undefined;
+	const found = encrypted === undefined ? sealKey : unsealOwn(encrypted, privateKey);
+	// Throws if this is the wrong seal key.
 	unseal(sealedKey, found);
 
 	sealKeyCache.set(signer, { nodeId, privateKey, sealKey, found });
@@ -94,10 +103,10 @@ export function ownSigner({ authorities, authorityKey }: Identity): Signer | und
  * contain that key.
  */
 export function findSignerId({ certificate, authorities }: Pick<Identity, "certificate" | "authorities">): string {
-	const [own = "", ...chain] = certificate.match(/-----BEGIN [^-]+-----[^-]+-----END [^-]+-----\n?/g) ?? [];
-	const leaf = new X509Certificate(own);
-	const found = [...chain, ...authorities].find((each) => leaf.verify(createPublicKey(each)));
-	return found === undefined ? "" : caId(found);
+	const [leafPem = "", ...chain] = certificate.match(/-----BEGIN [^-]+-----[^-]+-----END [^-]+-----\n?/g) ?? [];
+	const leaf = new X509Certificate(leafPem);
+	const issuer = [...chain, ...authorities].find((each) => leaf.verify(createPublicKey(each)));
+	return issuer === undefined ? "" : caId(issuer);
 }
 
 export function signerAccess({ nodeId, privateKey, authorityKey }: Identity): SignerAccess {
@@ -106,7 +115,7 @@ export function signerAccess({ nodeId, privateKey, authorityKey }: Identity): Si
 
 /**
  * Creates a signer with a new self-signed CA and a new seal key, which is encrypted for each of the given servers. If
- * `previous` is given, agents that trust only the previous CA accept the new one too.
+ * `previous` is given, that CA cross-signs the new one, so that agents that trust only the previous CA accept it too.
  */
 export function createSigner(
 	commonName: string,
@@ -132,7 +141,10 @@ export function createSigner(
 	};
 }
 
-/** Returns the certificates that link a new CA to the previous ones, newest first. The last one is self-signed. */
+/**
+ * Cross-signs a new CA with the current signer, and returns the certificates that link it to the previous CAs, newest
+ * first. The last one is self-signed, unless the chain has been cut at `chainMax`.
+ */
 function chainFrom(
 	{ signer, access }: { readonly signer: Signer; readonly access: SignerAccess },
 	next: { readonly certificate: string; readonly commonName: string; readonly nowMs: number },
@@ -163,7 +175,10 @@ export function datacenterSigner(certificates: string, privateKey: string): Sign
 	return { certificate: chain[0] ?? "", chain, sealedKey: seal(privateKey, sealKey), sealKeys: {}, sealKey };
 }
 
-/** Extracts the ID of a datacenter's record from the name of its CA. Returns an empty string for any other CA. */
+/**
+ * Returns the ID under which the primary datacenter records a secondary one. It is part of the name of the secondary's
+ * CA (`CN=disco DATACENTER ID`). Returns an empty string for any other CA.
+ */
 export function parseDatacenterId(certificate: string): string {
 	return /^CN=disco \S+ ([\da-f-]{36})$/im.exec(new X509Certificate(certificate).subject)?.[1] ?? "";
 }
@@ -178,7 +193,7 @@ export function signDatacenterCertificate(
 		readonly datacenter: string;
 		/** The ID of the datacenter's record. Servers use it to recognize the certificates of a removed datacenter. */
 		readonly id: string;
-		/** PEM. */
+		/** The CA's public key in PEM format. */
 		readonly publicKey: string;
 		readonly nowMs: number;
 	},
@@ -201,7 +216,7 @@ export interface CertifiedAgent {
 	readonly nodeId: string;
 	readonly kind: "server" | "client";
 	readonly datacenter: string;
-	/** PEM. */
+	/** The agent's public key in PEM format. */
 	readonly publicKey: string;
 	readonly nowMs: number;
 	/** Addresses at which other machines reach the agent's HTTPS API. */
@@ -230,8 +245,8 @@ export function signAgentCertificate(
 
 	const subject = {
 		commonName: `${node.slice(0, 50)} ${kind}`,
-		// Programs on other machines reach the HTTPS API by the node's name or address, and verify the certificate against
-		// it.
+		// Include the node's name and addresses, because programs on other machines use them to reach the HTTPS API, and
+		// verify the certificate against them.
 		dnsNames: [
 			`${kind}.${datacenter}.${domain}`,
 			...(dnsPattern.test(node) ? [`${node}.node.${datacenter}.${domain}`] : []),

@@ -1,4 +1,4 @@
-/** The kinds of things that rules protect. */
+/** The kinds of objects that ACL rules protect. */
 export type Resource =
 	| "agent"
 	| "acl"
@@ -10,9 +10,12 @@ export type Resource =
 	| "query"
 	| "service"
 	| "session";
+/** The kind of access that a request needs. `list` applies only to keys. */
 export type Access = "read" | "list" | "write";
 
-/** The permission that a route or RPC method needs. It is declared with the route. */
+/**
+ * A kind of access to a resource, such as `key:write`. Each HTTP route and RPC method declares the one that it needs.
+ */
 export interface Permission {
 	readonly resource: Resource;
 	readonly access: Access;
@@ -21,8 +24,8 @@ export interface Permission {
 /** Decides whether a request is allowed. It is built from the request's token. */
 export interface Authorizer {
 	/**
-	 * `name` is the key, service or node that the request is about. It is empty for a resource without names, such as
-	 * `operator`.
+	 * Returns whether the permission is granted for `name`, which is the key, service or node that the request is about.
+	 * The name is empty for a resource without names, such as `operator`.
 	 */
 	allows(permission: Permission, name: string): boolean;
 	/** Returns whether all keys that begin with `prefix` may be deleted, including keys that do not exist yet. */

@@ -20,7 +20,7 @@ export const globalManagement: BuiltinPolicy = {
 	rules: rulesForAllResources("write"),
 };
 
-/** Exists since Consul 1.16. */
+/** Consul has this policy since version 1.16. */
 export const globalReadOnly: BuiltinPolicy = {
 	id: "00000000-0000-0000-0000-000000000002",
 	name: "builtin/global-read-only",
@@ -51,9 +51,10 @@ function rulesForAllResources(level: "read" | "write"): string {
 		"peering",
 		"query",
 		"service",
+		"session",
 	];
 
-	return [...resources, "session"]
+	return resources
 		.map((resource) => {
 			if (["acl", "keyring", "operator", "mesh", "peering"].includes(resource)) return `\n${resource} = "${level}"`;
 			const intentions = resource === "service" ? `\n\tintentions = "${level}"` : "";

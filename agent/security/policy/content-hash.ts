@@ -10,7 +10,7 @@ interface HashedPolicy {
 }
 
 interface HashedGrants {
-	/** IDs. */
+	/** The IDs of the linked policies. */
 	readonly policies: readonly string[];
 	readonly serviceIdentities: readonly { readonly service: string; readonly datacenters: readonly string[] }[];
 	readonly nodeIdentities: readonly { readonly node: string; readonly datacenter: string }[];
@@ -29,7 +29,7 @@ interface HashedRole extends HashedGrants {
 interface HashedToken extends HashedGrants {
 	readonly description: string;
 	readonly local: boolean;
-	/** IDs. */
+	/** The IDs of the linked roles. */
 	readonly roles: readonly string[];
 }
 
@@ -41,7 +41,10 @@ export function policyHash(policy: HashedPolicy): Uint8Array {
 	return withoutPause(policyHashInSteps(policy));
 }
 
-/** Computes hashes in advance, so that `policyHash` returns immediately for these objects. */
+/**
+ * Computes and caches the hashes of policies, yielding regularly so that other work can run. Later calls of
+ * `policyHash` for the same objects return immediately.
+ */
 export function* hashPolicies(policies: readonly HashedPolicy[]): Steps<void> {
 	for (const [at, policy] of policies.entries()) {
 		if (at % policiesPerStep === policiesPerStep - 1) yield;
@@ -49,9 +52,10 @@ export function* hashPolicies(policies: readonly HashedPolicy[]): Steps<void> {
 	}
 }
 
-/** Number of short policies to hash between yields. */
+/** Number of policies to hash between yields. Hashing a long policy also yields by itself. */
 const policiesPerStep = 16;
 
+/** Hashes a policy incrementally. Concurrent callers share one computation. */
 function policyHashInSteps(policy: HashedPolicy): Steps<Uint8Array> {
 	const steps =
 		policyHashes.get(policy) ??

@@ -21,6 +21,7 @@ export interface Explanation {
 	readonly tooNarrow: Rule | undefined;
 }
 
+/** A rule that matches the request but does not decide it, and the reason why. */
 export interface Overruled {
 	readonly rule: Rule;
 	readonly because: string;
@@ -32,8 +33,9 @@ export function explain(permissions: Permissions, permission: Permission, name: 
 	const decision = permissions.find(resource, name);
 	const allowed = permissions.allows(permission, name);
 
+	// A denied request is fixed by an exact rule for its name, or by the single rule of a resource without names.
 	const match = wholeResources.includes(resource) ? "whole" : "exact";
-	// Only keys have the level `list`.
+	// Only keys have the level `list`. For other resources, the lowest level that includes it is `write`.
 	const level = access === "list" && resource !== "key" ? "write" : access;
 	const needed = allowed ? [] : [{ wanted: { resource, match, name, level } as const, present: decision }];
 
@@ -42,7 +44,10 @@ export function explain(permissions: Permissions, permission: Permission, name: 
 	return { allowed, ...decidedBy(decision), ...remedy(needed), tooNarrow };
 }
 
-/** Explains the result of `permissions.allowsTree`. */
+/**
+ * Explains the result of `permissions.allowsTree`. Deleting a tree needs write access from the prefix rule that covers
+ * it (`base`) or from the default policy, and no rule inside the tree may have a lower level.
+ */
 export function explainTree(permissions: Permissions, prefix: string): Explanation {
 	const { base, weaker } = permissions.findTree(prefix);
 	const tree: RuleWords = { resource: "key", match: "prefix", name: prefix, level: "write" };
@@ -58,6 +63,7 @@ export function explainTree(permissions: Permissions, prefix: string): Explanati
 		}),
 	];
 
+	// If the tree as a whole is writable, the first weaker rule inside it is what denies the request.
 	const [first] = within;
 	const { decided, overruled } = decidedBy(isCovered && first !== undefined ? first : base);
 	return { allowed: permissions.allowsTree(prefix), decided, overruled, ...remedy(needed), tooNarrow: undefined };
@@ -70,10 +76,10 @@ function decidedBy(decision: Decision | undefined): Pick<Explanation, "decided" 
 	const [decided, ...same] = decision.rules;
 	const overruled: Overruled[] = same.map((rule) => ({
 		rule,
-		because: rule.level === decided.level ? "says the same" : `${decided.level} takes precedence`,
+		because: rule.level === decided.level ? "it grants the same access" : `${decided.level} takes precedence`,
 	}));
 
-	const because = decided.match === "exact" ? "the exact name takes precedence" : "a shorter prefix";
+	const because = decided.match === "exact" ? "the exact name takes precedence" : "a longer prefix takes precedence";
 	for (let { wider } = decision; wider !== undefined; wider = wider.wider) {
 		overruled.push(...wider.rules.map((rule) => ({ rule, because })));
 	}
@@ -81,8 +87,9 @@ function decidedBy(decision: Decision | undefined): Pick<Explanation, "decided" 
 }
 
 /**
- * Returns the rules to add, or the rules that block them: a `deny` for the same name takes precedence over any added
- * rule.
+ * Returns the rules that must be added to allow a request (`missing`), given the current decision for each of their
+ * names. If an existing `deny` rule has the same name and match type, it takes precedence over any added rule, so it is
+ * returned as `blocking` instead.
  */
 function remedy(
 	needed: readonly { readonly wanted: RuleWords; readonly present: Decision | undefined }[],

@@ -3,7 +3,7 @@ import { compilePermissions } from "./permissions.ts";
 import { namedResources, type Policy, type Rule, ruleText, wholeResources } from "./rule.ts";
 import { explainNeed, type Need, smallestPolicy } from "./smallest-policy.ts";
 
-/** A need together with the display name of its permission, such as `key:write`. */
+/** A permission that a request needs, together with its display name, such as `key:write`. */
 export interface NamedNeed extends Need {
 	readonly permissionName: string;
 }
@@ -34,8 +34,8 @@ export function hasName(permission: Need["permission"]): boolean {
 }
 
 /**
- * Explains whether the policies satisfy the needs. The result has the fields of the API response and of
- * `disco acl explain -format=json`.
+ * Explains, for each permission that a request needs, whether the policies grant it and why. The result is the JSON
+ * that the API returns and that `disco acl explain -format=json` prints.
  */
 export function explainNeeds(policies: readonly Policy[], defaultPolicy: DefaultPolicy, needs: readonly NamedNeed[]) {
 	const permissions = compilePermissions(policies, defaultPolicy);

@@ -1,4 +1,7 @@
-/** Access control logic: parses policy rules, decides what they allow, and explains its decisions. It does no I/O. */
+/**
+ * Implements the access control logic: parses policy rules, decides what they allow, and explains its decisions. It
+ * does no I/O.
+ */
 export type { Access, Authorizer, Permission, Resource } from "./authorizer.ts";
 export { allowAll } from "./authorizer.ts";
 export {

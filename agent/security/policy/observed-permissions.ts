@@ -6,19 +6,21 @@ import type { Need } from "./smallest-policy.ts";
 import type { UseLog } from "./use-log.ts";
 
 /**
- * Returns a function that wraps a token's permissions so that anything allowed only by the default policy is recorded
- * in `uses`. Each token gets its own wrapper, because lists are filtered only once for all tokens that share a
- * permissions object. A wrapper is reused for a minute; after that, lists are filtered again, so that the log shows
- * which uses are still occurring.
+ * Returns a function that wraps a token's permissions so that any access that is allowed only by the default policy is
+ * recorded in `uses`. With `countsOnly`, denials are also recorded and then allowed, except for the `acl` resource.
  *
- * With `countsOnly`, denials are also recorded and then allowed, except for the `acl` resource.
+ * Filtered lists are cached by permissions object, and a cache hit checks, and so records, nothing. Each token
+ * therefore gets its own wrapper, even if it has the same policies as another. Wrappers are also replaced every minute,
+ * so that the log shows which uses are still occurring.
  */
 export function createPermissionsObserver(
 	uses: UseLog,
 	countsOnly = false,
 ): <Found extends TokenPermissions>(found: Found) => Found {
 	const Wrapper = countsOnly ? CountedPermissions : ObservedPermissions;
+	// The wrapped lookup results, by original result and then by client address.
 	let cache = new WeakMap<TokenPermissions, Map<string, TokenPermissions>>();
+	// The wrappers, by the permissions that they wrap and then by token and client address.
 	let byToken = new WeakMap<Authorizer, Map<string, Authorizer>>();
 	let { minute } = uses;
 
@@ -29,7 +31,7 @@ export function createPermissionsObserver(
 			({ minute } = uses);
 		}
 
-		// Each client address needs its own wrapper too, because a list is filtered only once per permissions object.
+		// Uses are recorded per client address, so each address needs its own wrapper too.
 		const { address } = uses;
 		const cached = cache.get(found)?.get(address);
 		if (cached !== undefined) return cached as Found;
@@ -49,10 +51,12 @@ export function createPermissionsObserver(
 	};
 }
 
+/** Returns whether these are compiled policies, which can tell whether a rule or the default policy decided. */
 function isExplainable(permissions: Authorizer): permissions is Permissions {
 	return "findTree" in permissions;
 }
 
+/** Makes the same decisions as the permissions that it wraps, and records each access that no rule matches. */
 class ObservedPermissions implements Permissions {
 	readonly #permissions: Permissions;
 	readonly #accessorId: string;

@@ -97,21 +97,24 @@ describe("parsePolicy", () => {
 	});
 
 	it.each([
-		['\nkey "a" { policy = "zap" }', 'web:2:20: key "a": "zap" is not deny, read, list or write'],
-		['service "a" { policy = "list" }', 'web:1:24: service "a": "list" is not deny, read or write'],
+		['\nkey "a" { policy = "zap" }', 'web:2:20: key "a": expected deny, read, list or write, but got "zap"'],
+		['service "a" { policy = "list" }', 'web:1:24: service "a": expected deny, read or write, but got "list"'],
 		[
 			'service "a" { policy = "read" intentions = "zap" }',
-			'web:1:44: intentions of service "a": "zap" is not deny, read or write',
+			'web:1:44: intentions of service "a": expected deny, read or write, but got "zap"',
 		],
-		['acl = "list"', 'web:1:7: acl: "list" is not deny, read or write'],
-		["operator = true", "web:1:12: operator: a boolean is not deny, read or write"],
-		['mesh = "zap"', 'web:1:8: mesh: "zap" is not deny, read or write'],
+		['acl = "list"', 'web:1:7: acl: expected deny, read or write, but got "list"'],
+		["operator = true", "web:1:12: operator: expected deny, read or write, but got a boolean"],
+		['mesh = "zap"', 'web:1:8: mesh: expected deny, read or write, but got "zap"'],
 		['key "a" { }', 'web:1:5: key "a" has no policy; use key "a" { policy = "read" }'],
 		['key = "read"', 'web:1:1: key needs a name and a block, as in key "web" { policy = "read" }'],
 		['{"key": {"a": "read"}}', 'web:1:10: key "a" needs a block, as in key "a" { policy = "read" }'],
 		['key "a" { policy = read }', "web:1:20: expected a value"],
 		['key "a" {\n', 'web:1:9: expected "}"'],
-		['key "a" { policy = "x" }\nkey "b" { policy = "y" }', 'web:2:20: key "b": "y" is not deny, read, list or write'],
+		[
+			'key "a" { policy = "x" }\nkey "b" { policy = "y" }',
+			'web:2:20: key "b": expected deny, read, list or write, but got "y"',
+		],
 	])("refuses %j", (text, message) => {
 		expect(() => parsePolicy(text, "web")).toThrow(message);
 	});

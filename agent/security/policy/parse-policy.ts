@@ -13,10 +13,11 @@ import type { Resource } from "./authorizer.ts";
 import { type Level, namedResources, type Policy, type Rule, wholeResources } from "./rule.ts";
 
 /**
- * Resources that are accepted because policies from clusters with a service mesh contain them. disco has nothing for
- * them to protect.
+ * Resources that are accepted but ignored. Policies from Consul clusters with a service mesh contain them, but disco
+ * has no such features.
  */
 const ignoredResources: readonly string[] = ["mesh", "peering"];
+/** The keys of resources without names, whose rules have the form `operator = "read"`. */
 const wholeKeys: readonly string[] = [...wholeResources, ...ignoredResources];
 const knownKeys: readonly string[] = [
 	...namedResources,
@@ -42,7 +43,7 @@ export function parsePolicy(text: string, name: string): Policy {
 	return withoutPause(readPolicy(text, name));
 }
 
-/** Works like `parsePolicy`, in steps. */
+/** Works like `parsePolicy`, but yields regularly so that a large policy does not block other work. */
 export function* readPolicy(text: string, name: string): Steps<Policy> {
 	const reader = new RuleReader(name);
 	if (/\S/.test(text)) yield* reader.readAll(yield* readLenientConfig(text, name));
@@ -56,6 +57,7 @@ export function* readPolicy(text: string, name: string): Steps<Policy> {
 	return { name, rules: reader.rules, warnings: reader.warnings };
 }
 
+/** Converts a parsed HCL or JSON document to rules, and collects errors and warnings. */
 class RuleReader {
 	readonly rules: Rule[] = [];
 	readonly errors: string[] = [];
@@ -91,7 +93,7 @@ class RuleReader {
 		if (entry === undefined || entry.value.kind === "null") return;
 		if (entry.value.kind === "string" && entry.value.value === "") return;
 
-		const level = this.#readLevel(entry.value, key, false);
+		const level = this.#readLevel(entry.value, key, /* allowsList */ false);
 		const resource = wholeResources.find((each) => each === key);
 		if (level === undefined || resource === undefined) return;
 		this.rules.push({ resource, match: "whole", name: "", level, policy: this.#policy, line: entry.at.line });
@@ -115,6 +117,7 @@ class RuleReader {
 		}
 	}
 
+	// Reads the rules for one name. In JSON, the name may have a list of blocks.
 	*#readBlocks(entry: ConfigEntry, key: string, resource: Resource, match: "exact" | "prefix"): Steps<void> {
 		if (this.#isPauseDue()) yield;
 		const { key: name, value, at } = entry;
@@ -134,6 +137,7 @@ class RuleReader {
 		}
 	}
 
+	// Reads one block, such as `{ policy = "read" }`. `path` describes the rule in messages, for example `key "a"`.
 	*#readBlock(block: ConfigObject, path: string, rule: RulePlace): Steps<void> {
 		const fields = rule.resource === "service" ? ["policy", "intentions"] : ["policy"];
 		for (const entry of block.entries) {
@@ -146,10 +150,12 @@ class RuleReader {
 			this.#error(rule.at, `${path} has no policy; use ${path} { policy = "read" }`);
 		} else this.#add(this.#readLevel(policy.value, path, rule.resource === "key"), rule);
 
+		// `intentions` is validated for compatibility with Consul, but has no effect.
 		const intentions =
 			rule.resource === "service" ? findLastEntry(block.entries, "intentions", this.#warnOverridden) : undefined;
-		const isSet = intentions?.value.kind !== "string" || intentions.value.value !== "";
-		if (intentions !== undefined && isSet) this.#readLevel(intentions.value, `intentions of ${path}`, false);
+		if (intentions === undefined) return;
+		const isEmpty = intentions.value.kind === "string" && intentions.value.value === "";
+		if (!isEmpty) this.#readLevel(intentions.value, `intentions of ${path}`, /* allowsList */ false);
 	}
 
 	#add(level: Level | undefined, { resource, match, name, at }: RulePlace): void {
@@ -157,14 +163,14 @@ class RuleReader {
 		this.rules.push({ resource, match, name, level, policy: this.#policy, line: at.line });
 	}
 
-	/** Reads a level case-insensitively, as Consul does. */
+	/** Reads a level case-insensitively, as Consul does. `list` is valid only if `allowsList` is true. */
 	#readLevel(node: ConfigNode, path: string, hasList: boolean): Level | undefined {
 		const level = node.kind === "string" ? node.value.toLowerCase() : undefined;
 		if (level === "deny" || level === "read" || level === "write" || (hasList && level === "list")) return level;
 
 		const found = describeNode(node);
 		const expected = hasList ? "deny, read, list or write" : "deny, read or write";
-		this.#error(node.at, `${path}: ${found} is not ${expected}`);
+		this.#error(node.at, `${path}: expected ${expected}, but got ${found}`);
 		return undefined;
 	}
 
@@ -182,6 +188,7 @@ class RuleReader {
 	};
 
 	#error(at: Position, text: string): void {
+		// Keep one error more than the limit, so that the caller can tell that some were left out.
 		if (this.errors.length <= errorsMax) this.errors.push(`${formatPosition(at)}: ${text}`);
 	}
 
@@ -197,6 +204,7 @@ function describeNode(node: ConfigNode): string {
 	return node.kind === "number" ? node.text : kinds[node.kind];
 }
 
+/** The part of a rule that comes before its block, and its position in the text. */
 type RulePlace = Pick<Rule, "resource" | "match" | "name"> & { readonly at: Position };
 
 function formatPosition({ file, line, column }: Position): string {

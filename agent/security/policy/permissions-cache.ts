@@ -29,16 +29,19 @@ export class PermissionsCache {
 	}
 
 	/**
-	 * Throws the error from `parsePolicy` if a stored policy cannot be parsed, because skipping that policy could drop a
-	 * `deny`.
+	 * Returns the compiled permissions for a token's grants. Throws the error from `parsePolicy` if a stored policy
+	 * cannot be parsed, because skipping that policy could drop a `deny` rule.
 	 */
 	permissionsOf(granted: Granted): Permissions {
 		return withoutPause(this.permissionsInSteps(granted));
 	}
 
-	/** Works like `permissionsOf`, in steps. Concurrent callers that need the same policy parse it only once. */
+	/**
+	 * Works like `permissionsOf`, but yields regularly so that other work can run. Concurrent callers that need the same
+	 * policy parse it only once.
+	 */
 	permissionsInSteps(granted: Granted): Steps<Permissions> {
-		// The order of policies does not affect any decision.
+		// The order of policies does not affect any decision, so sort them to get one cache key for each set.
 		const texts = new Map(grantedPolicies(granted, this.#datacenter).map((text) => [cacheKey(text), text]));
 		const keys = [...texts.keys()].sort();
 		return cached(this.#permissions, JSON.stringify(keys), () => this.#compile(keys, texts));
@@ -55,6 +58,9 @@ export class PermissionsCache {
 	}
 }
 
+/**
+ * Returns the cached computation for a key, and starts it if there is none. The computation may still be in progress.
+ */
 function cached<Value>(
 	cache: BoundedMap<string, () => Steps<Value>>,
 	key: string,
@@ -65,7 +71,7 @@ function cached<Value>(
 	return steps();
 }
 
-/** Number of small policies to parse between yields. */
+/** Number of policies to parse between yields. Parsing a large policy also yields by itself. */
 const policiesPerStep = 16;
 
 function cacheKey({ name, rules }: PolicyText): string {

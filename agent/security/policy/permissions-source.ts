@@ -1,6 +1,6 @@
 import type { Authorizer } from "./authorizer.ts";
 
-/** The permissions of a request's token, and the ID that identifies the token in output. */
+/** The permissions of a request's token, and the token's accessor ID. */
 export interface TokenPermissions {
 	/** Safe to display and log, unlike the secret. Empty while ACLs are disabled. */
 	readonly accessorId: string;
@@ -10,8 +10,8 @@ export interface TokenPermissions {
 
 /**
  * Looks up the permissions of tokens. A server finds them in its state and returns them immediately; a client agent may
- * have to ask a server. An empty secret means the anonymous token. Fails with `ACL_NOT_FOUND` (403 `ACL not found`) for
- * an unknown or expired secret.
+ * have to query a server. An empty secret means the anonymous token. Fails with `ACL_NOT_FOUND` (403 `ACL not found`)
+ * for an unknown or expired secret.
  */
 export interface PermissionsSource {
 	permissionsOf(secret: string): TokenPermissions | Promise<TokenPermissions>;

@@ -6,14 +6,17 @@ import { type Decision, RuleTable } from "./rule-table.ts";
 /** The decision for names that no rule matches (`acl.default_policy`). */
 export type DefaultPolicy = "allow" | "deny";
 
-/** Compiled policies. The functions that explain a decision use the same lookups as those that make it. */
+/**
+ * A token's compiled policies. Explanations use the same `find` methods as `allows` does, so they always agree with the
+ * actual decision. A `Decision` is the merged result of all rules for one name or prefix.
+ */
 export interface Permissions extends Authorizer {
 	readonly defaultPolicy: DefaultPolicy;
 	/** Returns the decision that applies to a name, or undefined if the default policy applies. */
 	find(resource: Resource, name: string): Decision | undefined;
 	/**
-	 * Returns the decision of the longest exact rule whose name is a proper prefix of `name`. That rule does not apply to
-	 * `name`, but it helps to explain a denial.
+	 * Returns the decision of the longest exact rule whose name is a proper prefix of `name`, such as `key "app/"` for
+	 * `app/db`. That rule does not apply to `name`, but its author probably meant it to, so it helps to explain a denial.
 	 */
 	findNarrow(resource: Resource, name: string): Decision | undefined;
 	/** Returns whether the permission applies to all names, including those that do not exist yet. */
@@ -26,8 +29,8 @@ export interface TreeDecisions {
 	/** The decision of the longest prefix rule that covers the whole tree, or undefined if the default policy applies. */
 	readonly base: Decision | undefined;
 	/**
-	 * Decisions within the tree whose level is lower than `write`. A rule for the tree's own prefix can appear both here
-	 * and as `base`.
+	 * Decisions inside the tree whose level is lower than `write`. Any of them forbids the deletion. A rule for the
+	 * tree's own prefix can appear both here and as `base`.
 	 */
 	readonly weaker: readonly Decision[];
 }
@@ -41,7 +44,7 @@ export function compilePermissions(policies: readonly Policy[], defaultPolicy: D
 
 type Tables = Readonly<Record<Resource, RuleTable>>;
 
-/** Works like `compilePermissions`, in steps. */
+/** Works like `compilePermissions`, but yields regularly so that other work can run. */
 export function* compileInSteps(policies: readonly Policy[], defaultPolicy: DefaultPolicy): Steps<Permissions> {
 	const rules = policies.flatMap((policy) => policy.rules);
 	const tables: Partial<Record<Resource, RuleTable>> = {};
@@ -85,10 +88,8 @@ class CompiledPermissions implements Permissions {
 
 	allowsEvery({ resource, access }: Permission): boolean {
 		const table = this.#tables[resource];
-		return (
-			(table.longestPrefix("") !== undefined || defaultAllows(this.defaultPolicy, resource)) &&
-			table.within("").every(({ level }) => levelGrants(level, access))
-		);
+		const coversAllNames = table.longestPrefix("") !== undefined || defaultAllows(this.defaultPolicy, resource);
+		return coversAllNames && table.within("").every(({ level }) => levelGrants(level, access));
 	}
 
 	find(resource: Resource, name: string): Decision | undefined {

@@ -7,7 +7,7 @@ export interface Decision {
 	readonly level: Level;
 	/** The rules, with the deciding one first. */
 	readonly rules: readonly [Rule, ...Rule[]];
-	/** The decision of the next shorter prefix, which would apply without this one. */
+	/** The decision of the next shorter matching prefix, which would apply if this one did not exist. */
 	readonly wider: Decision | undefined;
 }
 
@@ -20,8 +20,9 @@ const rulesPerStep = 1024;
 /** The rules for one resource, indexed for lookups by name. */
 export class RuleTable {
 	readonly #exact = new Map<string, Decision>();
-	/** Sorted, so that a binary search finds the prefixes of a name. */
+	/** The names of the prefix rules. They are sorted, so that a binary search finds the prefixes of a name. */
 	readonly #prefixes: readonly string[];
+	/** The decision for each entry of `#prefixes`, at the same position. */
 	readonly #decisions: Decision[] = [];
 
 	/** Builds a table from rules that are all for the same resource. */
@@ -29,14 +30,14 @@ export class RuleTable {
 		const [exact, prefixes] = [new Map<string, Rule[]>(), new Map<string, Rule[]>()];
 		let count = 0;
 		for (const rule of rules) {
-			// A rule for a resource without names covers every request, as the empty prefix does.
+			// A rule for a resource without names covers every request, so it is stored as a rule for the empty prefix.
 			addByName(rule.match === "exact" ? exact : prefixes, rule);
 			if (++count % rulesPerStep === 0) yield;
 		}
 
 		const table = new RuleTable(yield* sortedInSteps([...prefixes.keys()]));
 		for (const name of table.#prefixes) {
-			// All shorter prefixes of this one are sorted before it.
+			// Shorter prefixes sort first, so this prefix's parent has already been added.
 			table.#decisions.push(mergeRules(prefixes.get(name) ?? [], table.longestPrefix(name)));
 			if (++count % rulesPerStep === 0) yield;
 		}
@@ -60,8 +61,8 @@ export class RuleTable {
 
 	/** Returns the decision of the longest prefix that the name begins with. */
 	longestPrefix(name: string): Decision | undefined {
-		// Any prefix that sorts between the longest match and the name starts with that match, so following `wider` finds
-		// it.
+		// Start at the last prefix that sorts at or before the name. It is either the longest match or begins with that
+		// match, so following its `parent` links leads to the match.
 		let found = this.#decisions[this.#firstAfter(name) - 1];
 		while (found !== undefined && !name.startsWith(found.name)) found = found.wider;
 		return found;
@@ -91,7 +92,7 @@ export class RuleTable {
 
 	/**
 	 * Returns the position of the first prefix that sorts after the name. It considers only prefixes whose decision
-	 * already exists, because `of` calls it while adding them.
+	 * already exists, because `RuleTable.of` calls it while it is still adding them.
 	 */
 	#firstAfter(name: string): number {
 		let [low, high] = [0, this.#decisions.length];
@@ -103,6 +104,7 @@ export class RuleTable {
 		return low;
 	}
 
+	/** Returns the position of the first prefix that sorts at or after `prefix`. */
 	#firstFrom(prefix: string): number {
 		const after = this.#firstAfter(prefix);
 		return this.#prefixes[after - 1] === prefix ? after - 1 : after;

@@ -1,14 +1,20 @@
 import type { Resource } from "./authorizer.ts";
 
-/** The level that a rule grants. Each level includes the ones before it; `list` exists only for keys. */
+/**
+ * The access level of a rule. `deny` grants nothing; `write` includes `list`, which includes `read`. `list` exists only
+ * for keys.
+ */
 export type Level = "deny" | "read" | "list" | "write";
 
-/** One rule of a policy, and where it was written. */
+/** One rule of a policy, and its position in the policy's text. */
 export interface Rule {
 	readonly resource: Resource;
-	/** `exact` covers one name, `prefix` all names that begin with it, `whole` a resource without names (operator). */
+	/**
+	 * Which names the rule covers: `exact` covers one name, `prefix` covers all names that begin with it, and `whole`
+	 * covers a resource that has no names, such as `operator`.
+	 */
 	readonly match: "exact" | "prefix" | "whole";
-	/** Empty for `whole`. */
+	/** Empty if `match` is `whole`. */
 	readonly name: string;
 	readonly level: Level;
 	/** Name of the policy that contains the rule. */
@@ -41,7 +47,8 @@ export function ruleText({ resource, match, name, level }: RuleWords): string {
 }
 
 /**
- * Matches quotes, backslashes, characters that are invisible in a terminal, and `${`, which begins a template in HCL.
+ * Matches the characters that must be escaped: quotes, backslashes, characters that are invisible in a terminal, and
+ * the `$` of `${`, which begins a template in HCL.
  */
 const special = /["\\]|\$(?=\{)|(?! )[\p{C}\p{Z}\u115f\u1160\u3164\uffa0]/gu;
 

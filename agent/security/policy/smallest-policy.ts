@@ -3,20 +3,23 @@ import { type Explanation, explain, explainTree } from "./explain.ts";
 import { compilePermissions, type DefaultPolicy, type Permissions } from "./permissions.ts";
 import type { Policy, RuleWords } from "./rule.ts";
 
-/** A permission that a request needs. `tree` is the permission to delete all keys that begin with the name. */
+/**
+ * A permission that a request needs for one name. `tree` is the permission to delete all keys that begin with the name.
+ */
 export interface Need {
 	readonly permission: Permission | "tree";
 	/** Empty for a resource without names. */
 	readonly name: string;
 }
 
+/** Explains whether the permissions satisfy one need. */
 export function explainNeed(permissions: Permissions, { permission, name }: Need): Explanation {
 	return permission === "tree" ? explainTree(permissions, name) : explain(permissions, permission, name);
 }
 
 /**
- * Returns the smallest policy that would satisfy all needs if it were added to the others. It omits needs that no
- * policy can satisfy (see `Explanation.blocking`).
+ * Returns the fewest rules that would satisfy all needs if they were added to `policies`. It omits needs that no added
+ * rule can satisfy, because an existing `deny` rule takes precedence (see `Explanation.blocking`).
  */
 export function smallestPolicy(
 	policies: readonly Policy[],
@@ -25,7 +28,7 @@ export function smallestPolicy(
 ): readonly RuleWords[] {
 	const rules = new Map<string, RuleWords>();
 
-	// The strongest needs come first, so that their rules cover weaker ones.
+	// Handle the broadest needs first, so that the rules added for them may already satisfy the later ones.
 	for (const need of [...needs].sort((a, b) => rank(a) - rank(b))) {
 		const added = [...rules.values()].map((rule) => ({ ...rule, policy: "", line: 0 }));
 		const permissions = compilePermissions([...policies, { name: "", rules: added, warnings: [] }], defaultPolicy);
@@ -42,6 +45,7 @@ export function smallestPolicy(
  * access to the weakest.
  */
 function rank({ permission, name }: Need): number {
+	// Subtracting a huge number sorts every tree before the single names.
 	if (permission === "tree") return name.length - Number.MAX_SAFE_INTEGER;
 	return ["write", "list", "read"].indexOf(permission.access);
 }

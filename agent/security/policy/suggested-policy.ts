@@ -3,11 +3,12 @@ import { permissionNames } from "./explained.ts";
 import { namedResources, type RuleWords } from "./rule.ts";
 import type { PermissionUse } from "./use-log.ts";
 
-/** Up to this many names get one rule each. More names get a single prefix rule. */
+/** Up to this many names get one rule each. More names get a single rule for all names. */
 const exactMax = 5;
-/** This many keys in one directory are replaced by a rule for the directory. */
+/** If at least this many keys are in one directory, they are replaced by a rule for the directory. */
 const dirMin = 4;
 
+/** The kinds of access, strongest first. */
 const accesses: readonly Access[] = ["write", "list", "read"];
 
 /**
@@ -46,13 +47,19 @@ interface Scope {
 	readonly name: string;
 }
 
-/** Stronger rules are added first, so any matching rule is sufficient. */
+/**
+ * Returns whether one of the rules matches the name. The level need not be compared, because rules are added from the
+ * strongest level to the weakest.
+ */
 function isCovered(rules: readonly RuleWords[], resource: Resource, name: string): boolean {
 	return rules.some(
 		(rule) => rule.resource === resource && (rule.match === "prefix" ? name.startsWith(rule.name) : rule.name === name),
 	);
 }
 
+/**
+ * Returns the names or prefixes for which to add rules. `hasMore` means that more names were used than were recorded.
+ */
 function generalize(resource: Resource, access: Access, names: readonly string[], hasMore: boolean): readonly Scope[] {
 	if (names.length === 0) return [];
 	const everything = [{ match: "prefix", name: "" }] as const;
@@ -85,7 +92,7 @@ function deduplicate(rules: readonly RuleWords[]): readonly RuleWords[] {
 	const unique = new Map<string, RuleWords>();
 	for (const rule of rules) {
 		const key = JSON.stringify([rule.resource, rule.match, rule.name]);
-		// The first one has the highest level.
+		// Keep the first rule for each name, because it has the highest level.
 		if (!unique.has(key)) unique.set(key, rule);
 	}
 	return [...unique.values()];

@@ -4,7 +4,9 @@ import { type RuleWords, ruleText } from "./rule.ts";
 export interface PolicyTemplate {
 	/** `builtin/...` as in Consul 1.17, `disco/...` for disco's own programs. */
 	readonly name: string;
+	/** A short description for users. */
 	readonly about: string;
+	/** Whether the template must be given the name of a service or node. */
 	readonly needsName: boolean;
 	/** Returns the text of the policy. */
 	readonly rules: (name: string) => string;
@@ -71,7 +73,8 @@ export const policyTemplates: readonly PolicyTemplate[] = [
 	template("disco/registrator", "Register containers with disco-registrator", [all("service", "write")]),
 	template("disco/replication", "Replicate policies, roles and tokens to another datacenter", [
 		{ resource: "acl", match: "whole", name: "", level: "write" },
-		// The other datacenter tracks the cluster's CAs under a name with this prefix, which no real node has.
+		// The other datacenter follows changes to the cluster's CAs as if it were a node named `*.DATACENTER`. No real node
+		// can have such a name.
 		{ resource: "node", match: "prefix", name: "*.", level: "write" },
 	]),
 	template("disco/template", "Render files from services, nodes and keys with disco-template", [
@@ -83,6 +86,7 @@ export const policyTemplates: readonly PolicyTemplate[] = [
 	]),
 ];
 
+/** Returns a template that takes no name. */
 function template(name: string, about: string, rules: readonly RuleWords[]): PolicyTemplate {
 	return { name, about, needsName: false, rules: () => formatRules(rules) };
 }
@@ -92,8 +96,8 @@ function formatRules(rules: readonly RuleWords[]): string {
 }
 
 /**
- * Formats rules exactly as Consul does, because clients see the text in expanded tokens, and its bytes also form the
- * policy's ID.
+ * Formats the rules of an identity exactly as Consul does, because clients see the text in expanded tokens, and the
+ * generated policy's ID is derived from it.
  */
 function identityText(rules: readonly RuleWords[]): string {
 	return rules.map((rule) => `\n${ruleText(rule).replace(/ \{ (.*) \}$/, " {\n\t$1\n}")}`).join("");

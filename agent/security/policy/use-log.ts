@@ -1,7 +1,7 @@
 import { nameOfPermission } from "./explained.ts";
 import type { Need } from "./smallest-policy.ts";
 
-/** The permissions that a token used and that only the default policy granted. */
+/** The permissions that a token has used although no rule grants them, because the default policy allowed them. */
 export interface TokenUses {
 	readonly accessorId: string;
 	/** The address of the machine that sent the requests, or an empty string if it was not recorded. */
@@ -9,8 +9,9 @@ export interface TokenUses {
 	readonly uses: readonly PermissionUse[];
 }
 
+/** The names (of keys, services and so on) for which one permission was used. */
 export interface PermissionUse {
-	/** Such as `key:write`. */
+	/** The permission's name, such as `key:write`. */
 	readonly permission: string;
 	readonly names: readonly string[];
 	/** Whether older names were dropped. Only the most recent names are kept. */
@@ -19,17 +20,22 @@ export interface PermissionUse {
 	readonly ages: readonly number[];
 }
 
+/** Maximum number of combinations of token and client address. Uses by additional ones are not recorded. */
 const tokensMax = 1_000;
+/** Maximum number of names for one permission of one token. */
 const namesMax = 1_000;
 /** Maximum number of names across all tokens. Each permission still keeps at least its most recent name. */
 const allNamesMax = 50_000;
 
 interface Entry extends Pick<TokenUses, "accessorId" | "address"> {
-	/** `names` maps each name to the time of its last use, least recently used first. */
+	/** The uses, by permission name. `names` maps each name to the time of its last use, least recently used first. */
 	readonly permissions: Map<string, { readonly names: Map<string, number>; hasMore: boolean }>;
 }
 
-/** Records a limited number of uses in memory, until the agent stops. */
+/**
+ * Records which permissions tokens use without having a rule for them, so that disco can suggest the policies that they
+ * need before the default policy becomes `deny`. The log is limited in size, and is kept only in memory.
+ */
 export class UseLog {
 	/** Keyed by accessor ID and address. */
 	readonly #tokens = new Map<string, Entry>();
@@ -39,7 +45,7 @@ export class UseLog {
 	#version = 0;
 	#noted = 0;
 
-	/** `source` returns the address of the current request, and `nowMs` reads a monotonic clock. */
+	/** `getAddress` returns the client address of the current request, and `nowMs` reads a monotonic clock. */
 	constructor(source: () => string = () => "", nowMs: () => number = () => 0) {
 		this.#source = source;
 		this.#nowMs = nowMs;
@@ -50,17 +56,20 @@ export class UseLog {
 		return this.#source();
 	}
 
-	/** Changes every minute. Callers then re-evaluate earlier decisions, so that those are recorded again. */
+	/**
+	 * The current minute. When it changes, callers discard their cached decisions, so that ongoing uses are recorded
+	 * again.
+	 */
 	get minute(): number {
 		return Math.floor(this.#nowMs() / 60_000);
 	}
 
-	/** Increases with every new name. */
+	/** Increases whenever a new name is recorded for a permission that has not dropped any names yet. */
 	get version(): number {
 		return this.#version;
 	}
 
-	/** The number of uses that this agent has observed itself. */
+	/** The number of uses that this agent has observed itself, as opposed to those merged from other agents. */
 	get noted(): number {
 		return this.#noted;
 	}
@@ -116,17 +125,22 @@ export class UseLog {
 		const previousMs = names.get(name);
 		if (previousMs !== undefined) {
 			if (previousMs >= lastMs) return;
+			// Insert the name again, which moves it to the end as the most recently used.
 			names.delete(name);
 			names.set(name, lastMs);
 			return;
 		}
 
 		if (!use.hasMore) this.#version++;
+
+		// If a limit has been reached, drop the least recently used name, which may be the new one.
 		const [oldest] = names;
-		if (oldest !== undefined && (names.size >= namesMax || this.#nameCount >= allNamesMax)) {
+		const isFull = names.size >= namesMax || this.#nameCount >= allNamesMax;
+		if (oldest !== undefined && isFull) {
+			const [oldestName, oldestMs] = oldest;
 			use.hasMore = true;
-			if (oldest[1] > lastMs) return;
-			names.delete(oldest[0]);
+			if (oldestMs > lastMs) return;
+			names.delete(oldestName);
 			this.#nameCount--;
 		}
 

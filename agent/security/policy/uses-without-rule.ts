@@ -3,7 +3,10 @@ import type { Permissions } from "./permissions.ts";
 import { explainNeed } from "./smallest-policy.ts";
 import type { PermissionUse } from "./use-log.ts";
 
-/** Returns the uses that `permissions` does not allow. Its default policy must be `deny`. */
+/**
+ * Returns the recorded uses that still have no matching rule. `permissions` must be compiled with the default policy
+ * `deny`, so that it allows only what its rules grant.
+ */
 export function usesWithoutRule(uses: readonly PermissionUse[], permissions: Permissions): readonly PermissionUse[] {
 	return uses.flatMap((use) => {
 		const permission = permissionNames.get(use.permission);

@@ -15,7 +15,9 @@ const adminWrites = { datacenter: "", token: managementToken };
 const adminReads: ReadOptions = { ...adminWrites, consistency: "consistent", minIndex: 0, maxWaitMs: 0 };
 const noIdentities = { serviceIdentities: [], nodeIdentities: [], templatedPolicies: [] };
 const userCount = 2;
+/** Number of requests that `#retryRevoked` sends. */
 const triesMax = 30;
+/** Maximum wait of a blocking query. */
 const waitMs = 700;
 
 const settings: AclSettings = {
@@ -39,14 +41,15 @@ export interface AccessSabotage {
 type GuardedEndpoints = Required<Pick<Endpoints, "kv" | "txn" | "acl">>;
 
 /**
- * A token that may read and write the keys under `acl/NAME/`. A single ACL record determines whether it currently has
- * this permission.
+ * A token that may read and write the keys under `acl/NAME/`. This permission is granted and revoked by changing a
+ * single ACL record.
  */
 class Account {
 	readonly name: string;
 	/**
-	 * Which record is changed to grant or revoke the permission: the policy's rules, the token's policy links, the role's
-	 * policies, or the token itself.
+	 * Which record is changed to grant or revoke the permission: the policy's rules (`policy`), the token's list of
+	 * policies (`links`), the role's list of policies (`role`), or the token itself, which is created and deleted
+	 * (`token`).
 	 */
 	readonly kind: "policy" | "links" | "role" | "token";
 	readonly accessorId: string;
@@ -72,8 +75,9 @@ const revoked = "revoked";
 type PermissionState = typeof granted | typeof revoked;
 
 /**
- * A request that needs the account's permission. Resolves with whether it was allowed, or, for an allowed blocking
- * query, with the time of the decision if that is known.
+ * A request that needs the account's permission. Resolves with whether it was allowed. An allowed blocking query
+ * resolves with `decidedDuring` instead: the period in which the server must have checked the permission, or undefined
+ * if that is unknown.
  */
 type GuardedRequest = (
 	endpoints: GuardedEndpoints,
@@ -97,9 +101,11 @@ class AccessWorkload implements Workload {
 	readonly #accounts = (["policy", "links", "role", "token"] as const).map(
 		(kind, index) => new Account(kind, index + 1),
 	);
+	/** The accounts whose ACL records have been created. */
 	readonly #ready = new Set<Account>();
 	#valueCount = 0;
 	readonly #stores = new Map<TargetServer, StartedServer["store"]>();
+	/** The kinds of request that users send: a write, a read, a key listing, a transaction and a blocking query. */
 	readonly #requests: readonly GuardedRequest[] = [
 		({ kv }, { key, secretId }) =>
 			kv.write({ operation: "set", key, value: this.#newValue(), flags: 0n }, { datacenter: "", token: secretId }),
@@ -119,7 +125,8 @@ class AccessWorkload implements Workload {
 			const { index } = await kv.get(key, options);
 			await kv.get(key, { ...options, minIndex: index, maxWaitMs: waitMs });
 
-			// A deposed leader may serve reads from its stale state for a while.
+			// The permission must be valid when the query returns. Check this only on the latest leader, because a deposed
+			// leader may serve reads from its stale state for a while.
 			const nowMs = this.#world.clock.monotonicMs();
 			return { decided: this.#isLatestLeader(server) ? { beganMs: nowMs, endedMs: nowMs } : undefined };
 		},
@@ -145,10 +152,11 @@ class AccessWorkload implements Workload {
 		const guarded = guardEndpoints(endpoints, guard) as GuardedEndpoints;
 		this.#stores.set(server, store);
 
-		// Mirrors `rpc/forward/route.ts`, which forwards the request if this server is not the leader.
+		// Only the leader serves requests. In a real server, `rpc/forward/route.ts` makes this decision and forwards the
+		// others.
 		const leaderEndpoints = () => {
-			const isNew = this.#sabotage.trustsNewLeaders === true && log.state().role === "leader";
-			if (!(isNew || leadership.leads())) throw notLeaderError();
+			const servesTooEarly = this.#sabotage.trustsNewLeaders === true && log.state().role === "leader";
+			if (!(servesTooEarly || leadership.leads())) throw notLeaderError();
 			return guarded;
 		};
 
@@ -179,6 +187,7 @@ class AccessWorkload implements Workload {
 		);
 		if (new Set(tables).size > 1) invariants.broken("access: the servers have different policies, roles or tokens");
 
+		// Now that the faults are over, every change must take effect immediately for every kind of request.
 		const client = new Client(this.#world, "judge");
 		for (const account of this.#accounts) {
 			if (!this.#ready.has(account)) continue;
@@ -208,11 +217,12 @@ class AccessWorkload implements Workload {
 		return new TextEncoder().encode(`access ${++this.#valueCount}`);
 	}
 
-	/** Returns whether this server is up and no other leader has been elected since it was. */
+	/** Returns whether this server is up and is the most recently elected leader. */
 	#isLatestLeader(server: TargetServer): boolean {
 		return this.#world.invariants.lastLeader === server.id && server.isUp;
 	}
 
+	/** Creates the accounts, and then keeps granting and revoking their permissions. */
 	async #runAdmin(client: Client, shouldStop: () => boolean): Promise<void> {
 		for (const account of this.#accounts) {
 			while (!(shouldStop() || (await this.#create(client, account)))) await this.#world.sleep(200);
@@ -259,12 +269,12 @@ class AccessWorkload implements Workload {
 				account.roleId = (await acl.setRole(buildRole(account, granted), adminWrites)).id;
 			});
 
-			const isNew =
-				(await client.ask(async () => this.#endpointsFor(client).acl.token(account.accessorId, adminReads))).value ===
-				undefined;
-			if (isNew)
+			const existing = await client.ask(async () =>
+				this.#endpointsFor(client).acl.token(account.accessorId, adminReads),
+			);
+			if (existing.value === undefined)
 				await client.ask(async () =>
-					this.#endpointsFor(client).acl.setToken(buildToken(account, granted), true, adminWrites),
+					this.#endpointsFor(client).acl.setToken(buildToken(account, granted), /* isNew */ true, adminWrites),
 				);
 
 			account.history.changed(granted, { beganMs: invokedMs, endedMs: this.#world.clock.monotonicMs() });
@@ -284,6 +294,7 @@ class AccessWorkload implements Workload {
 			const rejection = await client.ask(async () => changePermission(this.#endpointsFor(client), account, state));
 			this.#world.trace(`${account.name} ${state}${rejection === undefined ? "" : `: ${rejection}`}`);
 			if (rejection === undefined) account.history.changed(state, { beganMs: invokedMs, endedMs: clock.monotonicMs() });
+			// "already in use" means that the token already exists, so the permission is granted, as requested.
 			return rejection === undefined || rejection.includes("already in use");
 		} catch {
 			account.history.changed(state, { beganMs: invokedMs, endedMs: undefined });
@@ -365,13 +376,14 @@ async function changePermission(
 	try {
 		if (kind === "policy") await acl.setPolicy(buildPolicy(account, state), adminWrites);
 		else if (kind === "role") await acl.setRole(buildRole(account, state), adminWrites);
-		else if (kind === "links") await acl.setToken(buildToken(account, state), false, adminWrites);
+		else if (kind === "links") await acl.setToken(buildToken(account, state), /* isNew */ false, adminWrites);
 		else if (state === revoked) await acl.deleteToken(accessorId, adminWrites);
-		else await acl.setToken(buildToken(account, state), true, adminWrites);
+		else await acl.setToken(buildToken(account, state), /* isNew */ true, adminWrites);
 		return undefined;
 	} catch (error) {
 		const text = errorMessage(error);
-		// "after insertion" means that the token was created, but another client has since deleted it.
+		// An error with "after insertion" means that the token was created, but another client has since deleted it. The
+		// change did take effect, so it must not be reported as rejected.
 		if (errorCode(error) !== "ACL_INVALID" || text.includes("after insertion")) throw error;
 		return text;
 	}

@@ -6,15 +6,18 @@ import type { StartedServer, Workload } from "./workloads.ts";
 const dir = "/v1/kv/cached/";
 const keys = ["cached/a", "cached/b"] as const;
 const readerCount = 3;
-/** Maximum number of consecutive reads of one URL. A response is cached once its request is repeated. */
+/**
+ * Maximum number of consecutive reads of one URL. Reads are repeated because a response is cached only when its request
+ * is seen again.
+ */
 const readsMax = 8;
 /** Number of connections that send the same blocking query. */
 const concurrentQueriesMax = 6;
 const waitMs = 400;
 const timeoutMs = 3_000;
 /**
- * A leader that has lost contact with its followers keeps serving default-mode reads for the 500 ms of its lease. The
- * rest is a safety margin.
+ * Maximum time for which a leader may serve outdated data. A leader that has lost contact with its followers keeps
+ * serving default-mode reads for the 500 ms of its lease; the rest is a safety margin.
  */
 const staleMsMax = 750;
 
@@ -49,7 +52,7 @@ class CachedResponsesWorkload implements Workload {
 	readonly #world: ClientWorld;
 	readonly #sabotage: CacheSabotage;
 	readonly #serverApis = new WeakMap<TargetServer, ServerApi>();
-	/** For each URL, the responses whose index was higher than all earlier ones. */
+	/** For each URL, the time and index of each leader's response that had a higher index than all earlier ones. */
 	readonly #seen = new Map<string, { readonly atMs: number; readonly index: number }[]>();
 	/** Number of responses that came from a cache. */
 	cacheHits = 0;
@@ -104,7 +107,10 @@ class CachedResponsesWorkload implements Workload {
 		}
 	}
 
-	/** Sends the same blocking query on several connections while other clients already see newer responses. */
+	/**
+	 * Sends the same blocking query on several connections, interleaved with plain reads, which may already see newer
+	 * data.
+	 */
 	async #waitTogether(server: TargetServer, serverApi: ServerApi, key: string): Promise<void> {
 		const world = this.#world;
 		const url = `/v1/kv/${key}`;
@@ -120,7 +126,10 @@ class CachedResponsesWorkload implements Workload {
 		await Promise.all(responses);
 	}
 
-	/** Checks that no server had returned a newer response long before this request was sent. */
+	/**
+	 * Checks that a response is at least as new as any that a leader returned more than `staleMsMax` before the request
+	 * was sent.
+	 */
 	#checkStaleness(
 		server: TargetServer,
 		url: string,
@@ -153,7 +162,8 @@ class CachedResponsesWorkload implements Workload {
 		const query = `${url.includes("?") ? "&" : "?"}index=${index}&wait=${waitMs}ms`;
 		const isSameBoot = () => this.#serverApis.get(server)?.api === api;
 		const response = isSameBoot() ? await api.read(isBlocking ? url + query : url, timeoutMs) : undefined;
-		if (response === undefined || !isSameBoot() || (response.status !== 200 && response.status !== 404)) return;
+		if (response === undefined || !isSameBoot()) return;
+		if (response.status !== 200 && response.status !== 404) return;
 
 		if (response.index < seenBefore)
 			world.invariants.broken(
@@ -169,6 +179,7 @@ class CachedResponsesWorkload implements Workload {
 		if (!response.isCached) return;
 		this.cacheHits++;
 
+		// Compare the cached response with an uncached one, unless the state changes in the meantime.
 		const { changes } = store;
 		const state = await api.readState(url);
 		if (store.changes !== changes || !server.isUp) return;

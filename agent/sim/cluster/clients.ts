@@ -7,6 +7,7 @@ import type { World } from "./world.ts";
 const requestTimeoutMs = 1_000;
 /** Pause before another server is tried. */
 const retryMs = 100;
+/** The options for a write: the local datacenter, and no token. */
 export const write = { datacenter: "", token: "" };
 const nonBlockingRead = { ...write, minIndex: 0, maxWaitMs: 0 } as const;
 const encoder = new TextEncoder();
@@ -17,7 +18,7 @@ export type Endpoints = Required<Pick<ServerEndpoints, "kv" | "txn" | "session" 
 export interface TargetServer {
 	readonly id: string;
 	readonly isUp: boolean;
-	/** A clock whose timers run only while the server runs. */
+	/** A clock whose timers are held back while the server is paused, and dropped when it crashes. */
 	readonly gatedClock: Clock;
 	readonly endpoints: Endpoints | undefined;
 	/**
@@ -25,18 +26,21 @@ export interface TargetServer {
 	 */
 	readonly stateSinceMs: number;
 	/**
-	 * Returns when this server applied the end of a session. Implement it if other servers can apply that before the
-	 * leader does, because a lock-delay starts when the leader applies it.
+	 * Returns when this server applied the end of a session. A lock-delay starts when the leader applies it, so this is
+	 * needed if followers can apply it first, as with etcd. Otherwise, the time of the first server to apply it is used.
 	 */
 	sessionEndMs?(id: string): number | undefined;
 }
 
-/** The world as clients see it. Its servers may keep their log in Raft or in etcd. */
+/** The simulation as clients see it. Its servers may keep their log in Raft or in etcd. */
 export interface ClientWorld extends World {
 	readonly servers: readonly TargetServer[];
 	/** Whether reads without `?consistent` must also return the latest data. */
 	readonly trustsLeader?: boolean;
-	/** Until this time, such reads may be stale, because a leader may still trust a lease that was revoked. */
+	/**
+	 * Reads without `?consistent` that start before this time may be stale, because a leader may still rely on an etcd
+	 * lease that was revoked.
+	 */
 	readonly revokedUntilMs?: number;
 }
 
@@ -67,7 +71,10 @@ export class Client {
 		this.server = world.pick(world.servers);
 	}
 
-	/** Retries the request until a server accepts it. Throws `UnknownOutcomeError` if the outcome is unknown. */
+	/**
+	 * Sends a request, and retries it on other servers until one accepts it. Throws `UnknownOutcomeError` if the request
+	 * may or may not have taken effect, and `NotExecutedError` if all attempts were rejected.
+	 */
 	async ask<Value>(request: (endpoints: Endpoints) => Promise<Value>, triesMax = 20): Promise<Value> {
 		for (let tries = 0; tries < triesMax; tries++) {
 			try {
@@ -87,6 +94,7 @@ export class Client {
 		throw new NotExecutedError("no leader accepted the request after repeated attempts");
 	}
 
+	/** Sends a request to the current server, with a short random delay in each direction. */
 	#askOnce<Value>(request: (endpoints: Endpoints) => Promise<Value>): Promise<Value> {
 		const { world, server } = this;
 		return new Promise((resolve, reject) => {
@@ -129,7 +137,10 @@ function isRejection(error: unknown): boolean {
 	return rejectionCodes.has(errorCode(error) ?? "");
 }
 
-/** The history of each key. Each is checked separately, because linearizability is local (Herlihy & Wing). */
+/**
+ * The history of operations on each key. Each key is checked separately, because a system is linearizable if each of
+ * its objects is (Herlihy & Wing).
+ */
 export class KeyHistories {
 	readonly #operations = new Map<string, TimedOperation[]>();
 	acknowledgedWrites = 0;
@@ -154,6 +165,7 @@ export async function runKeyClient(
 	shouldStop: () => boolean,
 ): Promise<void> {
 	const { world, name } = client;
+	// The result of the last read of each key, which the next check-and-set expects.
 	const seen = new Map<string, { readonly value: string | undefined; readonly index: number }>();
 
 	for (let count = 1; !shouldStop(); count++) {
@@ -162,10 +174,11 @@ export async function runKeyClient(
 		const key = world.pick(keys);
 		const value = `${name}.${count}`;
 		const roll = world.random.next();
-		const known = seen.get(key);
+		const lastRead = seen.get(key);
 
+		// 40% reads, 30% writes, 5% deletes and 25% check-and-sets. The last two become writes if there is no earlier read.
 		if (roll < 0.4) seen.set(key, (await readKey(client, histories, key)) ?? { value: undefined, index: 0 });
-		else if (roll < 0.7 || known === undefined)
+		else if (roll < 0.7 || lastRead === undefined)
 			await writeKey(client, histories, key, { kind: "write", value }, (endpoints) =>
 				endpoints.kv.write({ operation: "set", key, value: encoder.encode(value), flags: 0n }, write),
 			);
@@ -174,7 +187,7 @@ export async function runKeyClient(
 				endpoints.kv.write({ operation: "delete", key }, write),
 			);
 		else {
-			const { value: expected, index } = known;
+			const { value: expected, index } = lastRead;
 			seen.delete(key);
 			await writeKey(client, histories, key, { kind: "cas", expected, value, success: undefined }, (endpoints) =>
 				endpoints.kv.write({ operation: "cas", key, value: encoder.encode(value), flags: 0n, index }, write),
@@ -202,7 +215,8 @@ export async function readKey(
 
 		const value = record === undefined ? undefined : new TextDecoder().decode(record.value);
 		const returnedMs = world.clock.monotonicMs();
-		if (consistency === "consistent" || invokedMs >= (world.revokedUntilMs ?? 0))
+		const mustBeLinearizable = consistency === "consistent" || invokedMs >= (world.revokedUntilMs ?? 0);
+		if (mustBeLinearizable)
 			histories.add(key, { client: name, operation: { kind: "read", value }, invokedMs, returnedMs });
 
 		return { value, index: record?.modifyIndex ?? 0 };
@@ -212,6 +226,10 @@ export async function readKey(
 	}
 }
 
+/**
+ * Sends a write and records it in the key's history. If its outcome is unknown, it is recorded as never having
+ * returned.
+ */
 async function writeKey(
 	client: Client,
 	histories: KeyHistories,

@@ -1,7 +1,7 @@
 import { SimulatedServer } from "./server.ts";
 import { World, type WorldOptions } from "./world.ts";
 
-/** A simulated world with its servers. */
+/** A simulation of servers that replicate their log with Raft. */
 export class Cluster extends World {
 	readonly servers: readonly SimulatedServer[];
 

@@ -2,7 +2,7 @@ import { withoutPause } from "../../../lib/async/steps.ts";
 import type { StateStore } from "../../state/index.ts";
 import type { World } from "./world.ts";
 
-/** Checks that the state machines of all servers are equal. */
+/** Checks that all servers have the same keys and sessions. */
 export function checkStoresEqual(
 	world: World & { readonly servers: readonly { readonly store: StateStore | undefined }[] },
 ): void {

@@ -24,13 +24,14 @@ export async function fillDisks(world: Cluster, servers: readonly SimulatedServe
 }
 
 /**
- * Returns whether a quorum of disks stays intact if one more is damaged. Acknowledged writes are guaranteed to survive
- * only in that case. The spare voters allow for a membership change that is in progress.
+ * Returns whether another disk may be damaged. Acknowledged writes are guaranteed to survive only if a quorum of disks
+ * stays intact, so at most one is damaged at a time. At least four voters are required, which leaves a margin for a
+ * membership change that is in progress.
  */
 function mayDamage(world: Cluster): boolean {
 	if (world.servers.some(({ hasDamage, isInRepair }) => hasDamage || isInRepair)) return false;
 	const voters = world.leader?.log?.cluster().configuration.servers.filter(({ voter }) => voter) ?? [];
-	// A voter that lacks the log does not count as intact either.
+	// A voter that is still catching up does not have the complete log, so its disk does not count as intact either.
 	return voters.length >= 4 && !voters.some(({ id }) => isCatchingUp(world, id));
 }
 
@@ -51,8 +52,9 @@ export async function replaceDisk(world: Cluster, server: SimulatedServer): Prom
 }
 
 /**
- * Deletes a server's data and restarts it immediately. As in a real cluster, the leader then replaces the old server
- * with the one that it finds at the same address. With even seeds, the server keeps its ID and therefore stays a voter.
+ * Deletes a server's data and restarts it immediately. With odd seeds, it comes back with a new ID, and the leader
+ * replaces the old server at that address with it, as in a real cluster. With even seeds, it keeps its ID and therefore
+ * stays a voter.
  */
 export async function loseData(world: Cluster, server: SimulatedServer): Promise<void> {
 	if (!mayDamage(world)) return;

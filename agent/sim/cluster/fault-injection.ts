@@ -3,13 +3,14 @@ import { damageFile, fillDisks, loseData, replaceDisk } from "./disk-faults.ts";
 import { changeAtLeader } from "./raft-configuration.ts";
 import type { SimulatedServer } from "./server.ts";
 
+/** Network conditions while the network is degraded. */
 const badWeather = { delayMsMin: 1, delayMsMax: 400, lossRate: 0.1, duplicateRate: 0 };
 
 /** Wall clock jumps, as caused by an operator, a time server or a restored VM. */
 const clockJumpsMs = [-86_400_000, -60_000, -1_000, 1_000, 60_000, 86_400_000] as const;
 
 /** The faults to inject, with their relative weights. Each fault ends on its own or when `clearFaults` is called. */
-const weightedFaults: readonly (readonly [weight: number, deed: (world: Cluster) => Promise<void> | void])[] = [
+const weightedFaults: readonly (readonly [weight: number, inject: (world: Cluster) => Promise<void> | void])[] = [
 	[6, (world) => restart(world, [world.pick(world.servers)])],
 	[4, (world) => (world.leader === undefined ? undefined : restart(world, [world.leader]))],
 	// Restart a quorum, or all servers. Acknowledged writes must survive both.
@@ -51,7 +52,10 @@ export async function injectFaults(world: Cluster, shouldStop: () => boolean): P
 	}
 }
 
-/** Restarts some of the servers that a fault has stopped, and replaces the disks of some that refuse to start. */
+/**
+ * Restarts some of the servers that a fault has stopped, and replaces the disks of some that cannot start because of
+ * damaged files.
+ */
 function repairSome(world: Cluster): void {
 	for (const server of world.servers) {
 		if (server.refusesToStart && world.chance(0.5)) void replaceDisk(world, server);

@@ -12,6 +12,7 @@ import type { StartedServer } from "./workloads.ts";
 
 /** Bugs that a test can plant in the caches, to check that the simulation finds them. */
 export interface CacheSabotage {
+	/** Replaces the change counter by which the cache decides whether a response may be outdated. */
 	readonly versions?: Partial<Pick<Versions, "changesNow">>;
 	/** Delay before a change invalidates the responses that depend on it. */
 	readonly invalidationDelayMs?: number;
@@ -23,14 +24,15 @@ interface ApiResponse extends HttpResponse {
 }
 
 /**
- * How long the response to a blocking query may wait for its turn to be sent. Half of the time, the server is treated
- * as busy.
+ * Maximum delay before the response to a blocking query is sent. For each response, the server is randomly treated as
+ * idle or busy.
  */
 const turnMsMax = { idle: 2, busy: 200 };
 const waits = { waitDefaultMs: 300_000, waitMaxMs: 600_000 };
 
 /**
- * Stub callbacks for connections that are never handed over to node:http. No request is rejected because of overload.
+ * Callbacks that simulated connections do not need, because they are never handed over to node:http, and are never
+ * throttled.
  */
 const connectionStubs: Omit<QuickDependencies, "take"> = {
 	handOver: () => undefined,
@@ -58,7 +60,8 @@ export class HttpApi {
 		const options = buildServerOptions(deps);
 		options.cache.onLeadership(() => versions.rulesChanged());
 
-		// `Turns` needs the event loop, which the simulation does not use.
+		// The real scheduler for responses (`Turns`) uses the event loop, so replace it with a random delay on the
+		// simulated clock.
 		const next = () =>
 			new Promise<void>((resolve) => {
 				clock.after(world.between(0, world.chance(0.5) ? turnMsMax.busy : turnMsMax.idle), resolve);
@@ -116,6 +119,7 @@ export class HttpApi {
 	}
 }
 
+/** Returns the store, or a wrapper that reports its changes late if that bug is planted. */
 function sabotagedStore({
 	store,
 	clock,
@@ -166,6 +170,9 @@ function buildServerOptions({
 	};
 }
 
+/**
+ * Returns whether the token's permissions are known locally and never expire. Only then may its responses be cached.
+ */
 function neverExpires(permissions: ServerPermissions, token: string): boolean {
 	try {
 		const found = permissions.permissionsOf(token);

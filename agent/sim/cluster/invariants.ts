@@ -6,9 +6,11 @@ import { sameBytes } from "../../util/same-bytes.ts";
  */
 export class Invariants {
 	readonly #trace: (text: string) => void;
+	/** The leader of each term. */
 	readonly #leaders = new Map<number, string>();
 	/** The first command that any server applied at each log index. */
 	readonly #applied = new Map<number, Uint8Array>();
+	/** When each session that held a lock ended, by session ID. */
 	readonly #sessionEnds = new Map<string, number>();
 	violation: string | undefined;
 	/** Number of elections won so far. */
@@ -24,7 +26,7 @@ export class Invariants {
 		this.#trace(`BROKEN ${description}`);
 	}
 
-	/** Checks election safety: a term has at most one leader. */
+	/** Records an election, and checks election safety: a term has at most one leader. */
 	leads(id: string, term: number): void {
 		this.electionCount++;
 		this.#trace(`${id} leads term ${term}`);
@@ -34,12 +36,15 @@ export class Invariants {
 		this.#leaders.set(term, id);
 	}
 
-	/** The leader with the highest term. */
+	/** The ID of the leader with the highest term. */
 	get lastLeader(): string | undefined {
 		return this.#leaders.get(Math.max(...this.#leaders.keys()));
 	}
 
-	/** Checks state machine safety: all servers apply the same command at an index. */
+	/**
+	 * Records that a server applied a command, and checks state machine safety: all servers apply the same command at an
+	 * index.
+	 */
 	applied(id: string, index: number, command: Uint8Array): void {
 		const first = this.#applied.get(index);
 		if (first === undefined) this.#applied.set(index, command.slice());

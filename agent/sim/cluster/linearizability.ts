@@ -26,6 +26,7 @@ export interface TimedOperation {
 	readonly returnedMs: number;
 }
 
+/** The invocation or the return of an operation, as a node in a doubly linked list that is sorted by time. */
 interface Event {
 	readonly operation: RegisterOperation;
 	readonly id: number;
@@ -40,7 +41,11 @@ const stepsMax = 5_000_000;
 
 /**
  * Returns whether the operations could have taken effect one at a time, each between its invocation and its return
- * (Herlihy & Wing 1990). Uses the search algorithm of Wing & Gong with Lowe's cache of visited states.
+ * (Herlihy & Wing 1990).
+ *
+ * It uses the backtracking search of Wing & Gong. The search walks the list of events, picks an invoked operation to
+ * take effect next, removes it from the list, and starts over. Reaching the return of an operation that has not been
+ * picked is a dead end. Lowe's cache of visited states avoids searching the same state twice.
  */
 export function isLinearizable(history: readonly TimedOperation[]): boolean {
 	const head = buildEventList(history);
@@ -54,6 +59,8 @@ export function isLinearizable(history: readonly TimedOperation[]): boolean {
 		if (steps > stepsMax)
 			throw new Error(`the linearizability check gave up after ${stepsMax} steps; simplify the history`);
 
+		// At an invocation, try to let the operation take effect next. Skip it if that is impossible or leads to a known
+		// state.
 		if (event?.returned !== undefined) {
 			const after = apply(event.operation, value);
 			if (after !== undefined) {
@@ -156,7 +163,7 @@ function lift(event: Event): void {
 	}
 }
 
-/** Puts back the events that `lift` removed. */
+/** Puts back the events that `unlink` removed. */
 function unlift(event: Event): void {
 	for (const each of [event.returned, event]) {
 		if (each === undefined) continue;

@@ -13,7 +13,10 @@ interface Hold {
 	untilMs: number;
 }
 
-/** Records who acquired the lock, and checks that two clients never believe they hold it at the same time. */
+/**
+ * Records who acquired the lock. Checks that two clients never believe they hold it at the same time, and that the
+ * lock-delay is enforced.
+ */
 export class LockHistory {
 	readonly #world: ClientWorld;
 	readonly #holds: Hold[] = [];
@@ -35,11 +38,14 @@ export class LockHistory {
 					`lock: ${hold.client} acquired the lock at ${hold.fromMs} while ${other.client} held it until ${other.untilMs}`,
 				);
 
-		// Servers keep lock-delays in memory, so a server that started after the session ended does not enforce the delay.
+		// Check that the lock was not granted during the lock-delay of an earlier holder. Servers keep lock-delays in
+		// memory, so a server that started after the session ended cannot enforce the delay.
 		for (const { session } of this.#holds) {
 			const endMs = server.sessionEndMs === undefined ? invariants.sessionEndMs(session) : server.sessionEndMs(session);
 			if (endMs === undefined || requestedMs <= endMs || server.stateSinceMs >= endMs) continue;
-			if (hold.fromMs < endMs + lockDelayMs * (1 - clockErrorMax))
+			// The server's clock may run fast, which shortens the delay.
+			const delayEndMs = endMs + lockDelayMs * (1 - clockErrorMax);
+			if (hold.fromMs < delayEndMs)
 				invariants.broken(
 					`lock-delay: ${hold.client} acquired the lock ${hold.fromMs - endMs} ms after session ${session} ended`,
 				);
@@ -100,6 +106,7 @@ async function runSession(client: Client, history: LockHistory, shouldStop: () =
 		await world.sleep(world.between(100, 700));
 	}
 
+	// Finish by releasing the lock, destroying the session, or abandoning it.
 	if (hold !== undefined && world.chance(0.6)) {
 		hold.untilMs = world.clock.monotonicMs();
 		await client.ask((endpoints) =>

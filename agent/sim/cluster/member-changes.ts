@@ -32,8 +32,8 @@ export function memberChangesWorkload(world: Cluster): Workload {
 /**
  * Makes two leaders change the membership, starting from the same configuration. The first leader adds a server while
  * it can reach only that server. The others elect a new leader, which immediately removes the first one. The quorums of
- * the two changes do not overlap, so the second change must wait until the new leader has committed an entry in its own
- * term.
+ * the two resulting configurations do not overlap, so both changes could be committed. Raft prevents this by making a
+ * new leader commit an entry in its own term before it changes the membership.
  */
 export async function competingMemberChanges(world: Cluster, shouldStop: () => boolean): Promise<void> {
 	while (!shouldStop()) {
@@ -53,9 +53,11 @@ async function runRound(world: Cluster, shouldStop: () => boolean): Promise<void
 	await world.sleep(100);
 	if (!first.leads) return;
 
+	// The first leader adds the server back while the two are cut off from the others.
 	world.weather.cutOff(first.id, added.id);
 	first.log?.changeConfiguration({ kind: "add-voter", ...added.peer }).catch(() => undefined);
 
+	// The others elect a second leader, which removes the first one while it cannot reach one of them.
 	const second = await waitForLeader(world, shouldStop, others, (leader) => {
 		const unreachable = others.find((each) => each !== leader);
 		if (unreachable !== undefined) world.weather.block(leader.id, unreachable.id);
@@ -64,6 +66,7 @@ async function runRound(world: Cluster, shouldStop: () => boolean): Promise<void
 	if (second === undefined) return;
 	await world.sleep(world.between(300, 800));
 
+	// Partition the servers so that each of the two configurations can have a quorum of its own.
 	const unreachable = others.find((each) => each !== second);
 	world.weather.heal();
 	world.weather.cutOff(...others.filter((each) => each !== unreachable).map((each) => each.id));

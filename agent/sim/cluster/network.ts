@@ -13,8 +13,8 @@ const lateMsMax = 20_000;
 
 /**
  * Returns a transport for Raft calls between simulated servers. As with TCP, calls of the same kind between two servers
- * arrive in order, and both sides notice a broken connection. If `world.isUnordered` is set, calls arrive in any order,
- * sometimes twice, and sometimes again much later.
+ * (a "lane") arrive in order, and both sides notice a broken connection. If `world.isUnordered` is set, calls arrive in
+ * any order, sometimes twice, and sometimes again much later.
  */
 export function simulatedTransport(world: World, from: NetworkNode, clock: Clock): RaftTransport {
 	/** Arrival time of the last call in each lane. */
@@ -27,6 +27,7 @@ export function simulatedTransport(world: World, from: NetworkNode, clock: Clock
 				if (to === undefined) return reject(connectionLostError("no such server"));
 
 				const life = to.life;
+				// Allow extra time for a snapshot, whose content is in `state`.
 				const timeoutMs = call.timeoutMs + (state === undefined ? 0 : state.sizeBytes / 100);
 				const timer = clock.after(timeoutMs, () => reject(connectionLostError("the call timed out")));
 
@@ -44,8 +45,9 @@ export function simulatedTransport(world: World, from: NetworkNode, clock: Clock
 					);
 				};
 
+				// A server that lost its data can come back at the same address with a new ID. Its replies then carry that ID.
 				const isDifferentServer = to.peer.id !== call.to.id && world.options.sabotage?.trustsAddresses !== true;
-				// Most replies come from the intended server, so they need no sender ID and are not copied.
+				// Other replies need no sender ID, so avoid copying them.
 				const withSender = (reply: Response) => (isDifferentServer ? { ...reply, from: to.peer.id } : reply);
 				const failConnection = () => {
 					timer.cancel();
@@ -62,6 +64,7 @@ export function simulatedTransport(world: World, from: NetworkNode, clock: Clock
 				const path = { from: from.id, to: to.id };
 				transmit(world, path, arrivals, `${call.to.id} ${chooseLane(call)}`, to.gatedClock, deliver);
 
+				// On an unordered network, sometimes deliver a duplicate, either soon or much later.
 				if (!world.isUnordered || state !== undefined) return;
 				const deliverAgain = () => {
 					if (to.life === life && to.isUp) to.handle(call.request).catch(() => undefined);
@@ -75,10 +78,14 @@ export function simulatedTransport(world: World, from: NetworkNode, clock: Clock
 /** Returns the lane that a call travels in. Calls in the same lane stay in order, as on a single connection. */
 function chooseLane({ request }: Call): string {
 	if (request.kind !== "append") return request.kind === "snapshot" ? "snapshot" : "votes";
+	// An append without entries or a commit index is a heartbeat.
 	return request.entries.length === 0 && request.commitIndex === 0 ? "heartbeats" : "entries";
 }
 
-/** Calls `arrive` after the network's delay. Keeps retrying while the path is partitioned. */
+/**
+ * Calls `arrive` after the network's delay, and keeps retrying while the path is partitioned. Messages with an empty
+ * `lane` are not kept in order.
+ */
 function transmit(
 	world: World,
 	path: { readonly from: string; readonly to: string },
@@ -103,6 +110,7 @@ function transmit(
 	clock.after(atMs - nowMs, arrive);
 }
 
+/** Streams a snapshot in chunks. Fails if the sender restarts or the path is partitioned. */
 async function* streamChunks(
 	world: World,
 	from: NetworkNode,

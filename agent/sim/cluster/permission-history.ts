@@ -1,4 +1,4 @@
-/** The interval in which something happened, as far as a client can tell. */
+/** The time from sending a request to receiving its response. The request took effect at some point in between. */
 export interface Period {
 	readonly beganMs: number;
 	readonly endedMs: number;
@@ -22,11 +22,12 @@ export class PermissionHistory {
 		state: "granted" | "revoked",
 		{ beganMs, endedMs }: Omit<Period, "endedMs"> & { readonly endedMs: number | undefined },
 	): void {
-		// An unacknowledged revocation proves nothing.
+		// An unacknowledged revocation may never have taken effect, so it does not rule out any later use.
 		if (endedMs === undefined && state === "revoked") return;
 		this.#changes[state].push({ beganMs, endedMs: endedMs ?? beganMs + lateMsMax });
 	}
 
+	/** Records a request that was allowed. */
 	allowed(period: Period): void {
 		this.#uses.push(period);
 	}
@@ -34,12 +35,11 @@ export class PermissionHistory {
 	/** Returns whether every use could have happened after the permission was granted and before it was revoked. */
 	isPossible(): boolean {
 		const { granted, revoked } = this.#changes;
+		const isRevokedBetween = (grant: Period, use: Period) =>
+			revoked.some((revocation) => revocation.beganMs > grant.endedMs && revocation.endedMs < use.beganMs);
+
 		return this.#uses.every((use) =>
-			granted.some(
-				(grant) =>
-					grant.beganMs <= use.endedMs &&
-					!revoked.some((revocation) => revocation.beganMs > grant.endedMs && revocation.endedMs < use.beganMs),
-			),
+			granted.some((grant) => grant.beganMs <= use.endedMs && !isRevokedBetween(grant, use)),
 		);
 	}
 }

@@ -10,7 +10,8 @@ import type { SimulatedServer } from "./server.ts";
  */
 export function mustStay(world: Cluster, id: string): boolean {
 	const { initialServerCount, serverCount } = world.options;
-	return (initialServerCount ?? serverCount) !== serverCount && world.leader?.peer.id === id;
+	const isGrowing = (initialServerCount ?? serverCount) !== serverCount;
+	return isGrowing && world.leader?.peer.id === id;
 }
 
 export function isCatchingUp(world: Cluster, id: string): boolean {
@@ -25,11 +26,11 @@ function isTooRisky(world: Cluster, { kind, id }: Change): boolean {
 	const damaged = world.servers.find(({ hasDamage, isInRepair }) => hasDamage || isInRepair);
 	if (damaged === undefined || damaged.peer.id === id) return false;
 
-	// Autopilot never promotes a server that lacks the log. The simulation does, but only while all other disks are
-	// intact.
+	// Autopilot never promotes a server that is still catching up. The simulation does, but not while another disk is
+	// damaged.
 	if (kind === "add-voter") return isCatchingUp(world, id);
 	if (kind === "add-non-voter") return false;
-	// A server that lost its data no longer exists under its previous ID.
+	// Removing the previous ID of a server that lost its data is harmless, because that server no longer exists.
 	if (!world.servers.some(({ peer }) => peer.id === id)) return false;
 
 	const voters = world.leader?.log?.cluster().configuration.servers.filter(({ voter }) => voter) ?? [];
@@ -38,7 +39,10 @@ function isTooRisky(world: Cluster, { kind, id }: Change): boolean {
 
 type Change = Parameters<NonNullable<SimulatedServer["log"]>["changeConfiguration"]>[0];
 
-/** Changes the Raft configuration through the current leader. Retries several times, then gives up. */
+/**
+ * Changes the Raft configuration through the current leader. Retries several times, then gives up. Changes that could
+ * lose data or leave the cluster without a leader are skipped.
+ */
 export async function changeAtLeader(world: Cluster, change: Change): Promise<void> {
 	for (let tries = 0; tries < 10; tries++) {
 		try {
@@ -52,7 +56,7 @@ export async function changeAtLeader(world: Cluster, change: Change): Promise<vo
 				return;
 			}
 		} catch (error) {
-			// The leader was just elected, has lost its leadership, or is still busy with another change.
+			// Retry if the leader was just elected, has lost its leadership, or is still busy with another change.
 			if (!(error instanceof DiscoError)) throw error;
 		}
 

@@ -19,12 +19,14 @@ const stepMs = 500;
 export interface RunResult {
 	/** The first violation, or undefined. */
 	readonly violation: string | undefined;
+	/** The hash of all events, which is the same for every run with the same seed. */
 	readonly hash: string;
 	readonly simulatedMs: number;
 	readonly events: number;
 	readonly elections: number;
 	readonly acknowledgedWrites: number;
 	readonly lockGrants: number;
+	/** Number of log entries that were applied. */
 	readonly entries: number;
 }
 
@@ -36,7 +38,7 @@ export async function runCluster(options: {
 	readonly seed: number;
 	readonly serverCount?: number;
 	readonly faultsMs?: number;
-	/** Same as in `WorldOptions`. */
+	/** Number of servers that form the cluster at the start; the others wait to be added (default: all). */
 	readonly initialServerCount?: number;
 	/** Additional workloads. */
 	readonly workloads?: readonly WorkloadFactory<Cluster>[];
@@ -97,9 +99,9 @@ export async function runCluster(options: {
 				world.invariants.broken(`liveness: no response to a read of ${key}`);
 
 		while (!hasConverged(world)) {
-			// A running server can discover earlier disk damage at any time, and then fails its final restart.
+			// A running server can discover earlier disk damage at any time, and then cannot start again without a new disk.
 			for (const server of world.servers) if (server.refusesToStart) void replaceDisk(world, server);
-			// A removal that was requested during the faults can still succeed afterwards.
+			// A removal that was requested during the faults can still succeed afterwards, so keep adding servers back.
 			if (world.leader !== undefined) await restoreConfiguration(world);
 			await world.sleep(200);
 		}
@@ -131,6 +133,7 @@ export async function runCluster(options: {
 	};
 }
 
+/** Returns whether there is a leader, and all servers have the same last index and have applied their whole log. */
 function hasConverged(world: Cluster): boolean {
 	const states = world.servers.map(({ log }) => log?.state());
 	const [first] = states;
@@ -142,7 +145,9 @@ function hasConverged(world: Cluster): boolean {
 	);
 }
 
-/** Checks that the state machines are equal, and that the remaining entries of the logs match. */
+/**
+ * Checks that the state machines are equal, and that the log entries that have not been compacted have the same terms.
+ */
 async function checkStatesAndLogs(world: Cluster): Promise<void> {
 	checkStoresEqual(world);
 

@@ -5,7 +5,7 @@ import { clearFaults } from "./fault-injection.ts";
 import type { SimulatedServer } from "./server.ts";
 
 const value = new Uint8Array();
-/** Number of entries that a round's first leader stores only on itself and one other server. */
+/** Number of entries that the first leader of a round replicates to only one other server. */
 const oldEntries = 12;
 
 /**
@@ -38,7 +38,7 @@ async function runFigure8Round(world: Cluster, shouldStop: () => boolean): Promi
 	first.crash();
 	second.crash();
 
-	// (b) The others elect a leader, whose first entry reaches no other server.
+	// (b) The other servers elect a second leader, whose first entry reaches no other server.
 	const other = await waitForLeader(world, shouldStop, others, (leader) => {
 		for (const each of others) if (each !== leader) world.weather.block(leader.id, each.id);
 	});
@@ -54,7 +54,7 @@ async function runFigure8Round(world: Cluster, shouldStop: () => boolean): Promi
 	if (nextLeader === undefined) return;
 	await world.sleep(world.between(1, 150));
 
-	// (d) Both fail, and the leader of (b) may be elected again.
+	// (d) Both of them fail, and the second leader may be elected again.
 	first.crash();
 	second.crash();
 	other.boot();
@@ -84,13 +84,14 @@ export async function waitForLeader(
 }
 
 const slowWeather = { delayMsMin: 1, delayMsMax: 300, lossRate: 0, duplicateRate: 0 };
-/** Delay before a voter is restarted. The minimum leaves time for its reply to be sent. */
+/** Delay between a server's vote and its restart. The minimum leaves time for the vote to be sent. */
 const restartMs = { min: 5, max: 20 };
+/** How long to watch for votes after the leader has crashed. */
 const electionMs = 4_000;
 
 /**
- * Restarts each server right after it has voted, on a slow network. The server then receives a second candidate's
- * request in the same term, and must remember its vote.
+ * Restarts each server right after it has voted, on a slow network. The server may then receive a second candidate's
+ * request in the same term, and must remember that it has already voted.
  */
 export async function restartedVoters(world: Cluster, shouldStop: () => boolean): Promise<void> {
 	while (!shouldStop()) {
@@ -100,6 +101,7 @@ export async function restartedVoters(world: Cluster, shouldStop: () => boolean)
 		world.weather.change(slowWeather);
 		world.leader?.crash();
 
+		// A follower whose term has just increased has probably voted.
 		const terms = new Map(world.servers.map((server) => [server, server.log?.state().term ?? 0]));
 		for (let waitedMs = 0; waitedMs < electionMs && !shouldStop(); waitedMs++) {
 			for (const server of world.servers) {
@@ -122,9 +124,9 @@ async function restart(world: Cluster, server: SimulatedServer): Promise<void> {
 }
 
 /**
- * Damages the last write on a server that is needed for that write's quorum. The server then restarts with the servers
- * that lack the write, while the others that have it are down. The write is lost unless the server notices that its
- * disk is damaged.
+ * Commits writes on exactly three of five servers, crashes all three, and damages the last write on one of them. That
+ * server then restarts together with the two that never received the writes. They must not elect a leader that lacks
+ * the write, so the server has to notice that its disk is damaged.
  */
 export async function damagedLastWrites(world: Cluster, shouldStop: () => boolean): Promise<void> {
 	while (!shouldStop()) {
@@ -150,9 +152,9 @@ export async function damagedLastWrites(world: Cluster, shouldStop: () => boolea
 }
 
 /**
- * Deletes the data of a server that is needed for the quorum of the last writes. The server restarts at the same
- * address with the servers that lack the writes, while the others that have them are down. The writes are lost if its
- * vote counts as the old server's.
+ * Commits writes on exactly three of five servers, deletes the data of one of them, and crashes the other two. The
+ * empty server restarts at the same address, together with the two that never received the writes. If its vote counted
+ * as that of the server it replaces, they would elect a leader that lacks the writes.
  */
 export async function lostData(world: Cluster, shouldStop: () => boolean): Promise<void> {
 	while (!shouldStop()) {

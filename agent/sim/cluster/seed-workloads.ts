@@ -12,7 +12,10 @@ const workloads: readonly WorkloadFactory[] = [
 	(world) => transfersWorkload(world),
 ];
 
-/** Returns the additional workloads for a seed when the servers keep their log in etcd. */
+/**
+ * Returns the additional workloads for a seed when the servers keep their log in etcd. Consecutive seeds cycle through
+ * the list, and then one seed has none.
+ */
 export function pickEtcdWorkloads(seed: number): readonly WorkloadFactory[] {
 	return workloads.slice(seed % (workloads.length + 1)).slice(0, 1);
 }

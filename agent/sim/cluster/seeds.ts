@@ -1,7 +1,10 @@
 import { expect } from "vitest";
 import { runSeed } from "./run-seed.ts";
 
-/** Number of seeds to run. CI splits them across two files that run in parallel. DISCO_EXPLORE runs many more. */
+/**
+ * Number of seeds to run. They are split into odd and even ones, whose test files run in parallel. Setting
+ * DISCO_EXPLORE runs many more.
+ */
 const seedCount = process.env["DISCO_EXPLORE"] === undefined ? Number(process.env["SIM_SEEDS"] ?? 8) : 10_000;
 
 /**
@@ -28,7 +31,7 @@ export async function runSeeds(first: 1 | 2): Promise<void> {
 		`clusters of 5 servers: ${JSON.stringify(totals)}, ${Math.round((user + system) / 1e6)} s of CPU time\n`,
 	);
 
-	// Check that enough happened: a simulation without events would find no bugs.
+	// Check that the runs were eventful enough, because a simulation in which nothing happens would find no bugs.
 	expect(totals.elections).toBeGreaterThan(5 * totals.seeds);
 	expect(totals.acknowledgedWrites).toBeGreaterThan(50 * totals.seeds);
 	expect(totals.lockGrants).toBeGreaterThan(totals.seeds);

@@ -13,7 +13,10 @@ import { clockErrorMax, type NetworkNode, timings, type World } from "./world.ts
 /** Error codes that a server reports when it finds damaged files at startup. */
 const damageCodes: ReadonlySet<string> = new Set(["LOG_CORRUPT", "LOG_FORMAT_UNKNOWN"]);
 
-/** Smaller than any command with its header, so that the damage stays within the last write. */
+/**
+ * Number of bytes at the end of the log within which `damageLastWrite` causes damage. It is less than any command with
+ * its header, so that only the last write is affected.
+ */
 const lastWriteBytes = 40;
 
 type Request = Parameters<RaftLog<CommandResult>["handle"]>[0];
@@ -21,7 +24,9 @@ type Response = Awaited<ReturnType<RaftLog<CommandResult>["handle"]>>;
 
 /** A server of a simulated cluster. Its disk survives crashes. */
 export class SimulatedServer implements NetworkNode {
+	/** The name of the machine, which never changes. */
 	readonly id: string;
+	// The server's Raft ID and address. The ID can change when the server loses its data.
 	peer: Peer;
 	readonly #world: World;
 	readonly #members: readonly Peer[];
@@ -39,6 +44,7 @@ export class SimulatedServer implements NetworkNode {
 	 * Time of the last boot or snapshot restore. The server has not observed earlier changes, such as sessions ending.
 	 */
 	stateSinceMs = 0;
+	// The error that stopped the server since its last boot, if any.
 	failedWith: DiscoError | undefined;
 	/**
 	 * Whether a file has been damaged since the server last read it. Until it is read again, the server's data may be
@@ -65,10 +71,12 @@ export class SimulatedServer implements NetworkNode {
 		this.#disk = this.#newDisk();
 	}
 
+	/** Whether the server has finished starting, and has neither failed nor crashed since. */
 	get isUp(): boolean {
 		return this.#machine.isRunning && this.log !== undefined && this.failedWith === undefined;
 	}
 
+	/** Whether the machine has power, even if the server on it is still starting or has failed. */
 	get isOn(): boolean {
 		return this.#machine.isRunning && this.life > 0;
 	}
@@ -81,17 +89,17 @@ export class SimulatedServer implements NetworkNode {
 		return this.isUp && this.log?.state().role === "leader";
 	}
 
-	/** Whether the server lacks the cluster's log, or lacked it when it crashed. */
+	/** Whether the server has yet to receive the cluster's log. While it is down, this is its state when it crashed. */
 	get isCatchingUp(): boolean {
 		return this.log?.isCatchingUp ?? this.#wasCatchingUp;
 	}
 
-	/** Whether the server has found that its files are damaged. */
+	/** Whether the server has failed because it found damaged files. */
 	get refusesToStart(): boolean {
 		return this.hasDamage && damageCodes.has(this.failedWith?.code ?? "");
 	}
 
-	/** A clock whose timers run only while the server runs. */
+	/** A clock whose timers are held back while the server is paused, and dropped when it crashes. */
 	get gatedClock(): Clock {
 		return this.#clock;
 	}
@@ -195,6 +203,7 @@ export class SimulatedServer implements NetworkNode {
 		this.#disk.injectErrors(undefined);
 	}
 
+	/** Handles a Raft call from another server, applying any planted bugs. `state` is the content of a snapshot. */
 	async handle(request: Request, state?: AsyncIterable<Uint8Array>): Promise<Response> {
 		if (this.log === undefined) throw new DiscoError("CONNECTION_REFUSED", `${this.id} is not running`);
 
@@ -246,17 +255,18 @@ export class SimulatedServer implements NetworkNode {
 			await log.start();
 		} catch (error) {
 			this.#onFailure(error as DiscoError);
-			// A failed disk operation is an injected fault, but a corrupt log is a bug unless the simulation damaged the
-			// disk.
+			// A failed disk operation is an injected fault, and so is a corrupt log if the simulation damaged the disk. Any
+			// other `LOG_` error is a bug.
 			const { code } = error as DiscoError;
 			const wasDamaged = hasDamage || this.#damageCount > damageCount;
-			if (code.startsWith("LOG_") && !(wasDamaged && damageCodes.has(code)))
-				world.invariants.broken(`${this.id} does not start: ${error}`);
+			const isExpectedDamage = wasDamaged && damageCodes.has(code);
+			if (code.startsWith("LOG_") && !isExpectedDamage) world.invariants.broken(`${this.id} does not start: ${error}`);
 			return;
 		}
+		// Stop if the server has been restarted in the meantime.
 		if (this.life !== life) return;
 
-		// The server has now read and verified every file.
+		// The server has read and verified every file, so its data is intact unless it was damaged again during startup.
 		if (this.#damageCount === damageCount) this.hasDamage = false;
 		if (bootstraps) log.bootstrap({ servers: this.#members.map((member) => ({ ...member, voter: true })) });
 
@@ -284,7 +294,7 @@ export class SimulatedServer implements NetworkNode {
 
 	#onFailure(error: DiscoError): void {
 		this.failedWith = error;
-		// Only disk errors may stop a server.
+		// Disk errors are expected to stop a server, but a failed internal assertion is a bug.
 		if (error.message.includes("invariant broken")) this.#world.invariants.broken(`${this.id}: ${error.message}`);
 		this.#world.trace(`${this.id} stops: ${error.message}`);
 	}

@@ -4,8 +4,12 @@ import type { Socket } from "node:net";
 /** A response received on a simulated connection. */
 export interface HttpResponse {
 	readonly status: number;
-	/** The status line and the headers, up to those that vary over time. */
+	/**
+	 * The status line and the headers. Headers that vary over time are left out (see `headEnd`), so that heads can be
+	 * compared.
+	 */
 	readonly head: string;
+	/** The value of `X-Consul-Index`, or 0. */
 	readonly index: number;
 	readonly body: string;
 }
@@ -22,9 +26,10 @@ export class SimulatedSocket extends EventEmitter {
 	readonly readable = true;
 	readonly writableNeedDrain = false;
 	readonly writableLength = 0;
+	// Called with each response, or with undefined when the connection is closed.
 	onResponse: ((response: HttpResponse | undefined) => void) | undefined;
 
-	/** Returns the text that terminates the head of each response. */
+	/** Returns the text that terminates the head of each response. A real server adds headers such as `Date` here. */
 	static readonly headEnd = (): string => headEnd;
 
 	get socket(): Socket {
@@ -59,6 +64,7 @@ export class SimulatedSocket extends EventEmitter {
 		this.destroy();
 	}
 
+	/** Called only when a connection is handed over to node:http, which the simulation does not support. */
 	unshift(): void {
 		throw new Error("the request did not take the fast path");
 	}

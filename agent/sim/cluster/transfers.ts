@@ -6,7 +6,7 @@ import type { Workload } from "./workloads.ts";
 const dir = "transfers/";
 const accounts = ["a", "b", "c", "d"].map((name) => dir + name);
 const initialBalance = 100;
-/** An index that no record ever reaches. */
+/** An index that no record ever reaches, so a check-and-set with it always fails. */
 const unreachableIndex = 2 ** 40;
 const clientCount = 2;
 const reads = { ...write, consistency: "consistent", minIndex: 0, maxWaitMs: 0 } as const;
@@ -54,6 +54,7 @@ export function transfersWorkload(world: ClientWorld, sabotage: TransferSabotage
 	};
 }
 
+/** Moves a random amount between two accounts in one transaction, or creates the accounts if they do not exist yet. */
 async function transfer(client: Client): Promise<void> {
 	const { world } = client;
 	const from = world.pick(accounts);
@@ -72,7 +73,7 @@ async function transfer(client: Client): Promise<void> {
 	const operations =
 		records.length === 0
 			? accounts.map((key) => casOperation(key, initialBalance, 0))
-			: [adjust(from, -amount, false), adjust(to, amount, shouldFail)];
+			: [adjust(from, -amount, /* usesWrongIndex */ false), adjust(to, amount, shouldFail)];
 
 	const { errors } = await client.ask((endpoints) => endpoints.txn.run(operations, reads));
 	world.trace(`${client.name} moves ${amount} from ${from} to ${to}: ${errors.length} errors`);

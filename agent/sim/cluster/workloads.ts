@@ -14,13 +14,13 @@ export interface StartedServer {
 	readonly store: StateStore;
 	readonly log: ReplicatedLog<CommandResult>;
 	readonly leadership: Leadership;
-	/** A clock whose timers run only while the server runs. */
+	/** A clock whose timers are held back while the server is paused, and dropped when it crashes. */
 	readonly clock: Clock;
 }
 
 /**
- * Additional clients that exercise another feature of the servers, together with the server setup that they need and a
- * final check.
+ * A group of additional clients that exercise one feature of the servers during a simulation, together with the server
+ * setup that they need and a final check.
  */
 export interface Workload {
 	/** The servers' ACL settings, if the workload needs access control. */

@@ -8,12 +8,13 @@ import type { Workload } from "./workloads.ts";
 
 /** Bugs that a test can plant in the code, to check that the simulation finds them. */
 export interface Sabotage {
+	/** Replaces Raft's safety rules. */
 	readonly rules?: Rules;
 	/** Wraps the log's disk. */
 	readonly disk?: (disk: Disk, clock: Clock) => Disk;
 	/**
-	 * How long a leader stays the leader without contact with its followers. A long timeout is valid, but clients that
-	 * trust such a leader read stale data.
+	 * Overrides how long a leader stays the leader without contact with its followers. A long timeout is not a bug in
+	 * itself, but it exposes any code that trusts such a leader, because clients then read stale data.
 	 */
 	readonly leaderLeaseTimeoutMs?: number;
 	/** Replaces the clock of a server. */
@@ -52,19 +53,21 @@ export const timings: Timings = {
  */
 export const clockErrorMax = 0.01;
 
+/** Normal network conditions. */
 const goodWeather: NetworkFaults = { delayMsMin: 1, delayMsMax: 10, lossRate: 0.001, duplicateRate: 0 };
 
 /** The part of a server that the simulated network uses. */
 export interface NetworkNode {
 	/** Name of the machine. */
 	readonly id: string;
-	/** ID and address in the cluster. */
+	/** The server's Raft ID and address. */
 	readonly peer: Peer;
 	/** Number of boots so far. Callers compare it to detect that the server has restarted. */
 	readonly life: number;
 	readonly isUp: boolean;
-	/** A clock whose timers run only while the server runs. */
+	/** A clock whose timers are held back while the server is paused, and dropped when it crashes. */
 	readonly gatedClock: Clock;
+	// Handles a Raft call. `state` is the content of a snapshot.
 	handle(request: Call["request"], state?: AsyncIterable<Uint8Array>): ReturnType<RaftTransport["call"]>;
 }
 
@@ -75,15 +78,16 @@ export class World {
 	readonly options: WorldOptions;
 	readonly clock = new FakeClock();
 	readonly random: Random;
+	/** The network conditions: delay, loss and partitions. */
 	readonly weather: SimulatedWeather;
 	readonly invariants: Invariants;
-	/** Whether calls can arrive out of order or twice, which is worse than TCP. */
+	/** Whether calls can arrive out of order or twice. TCP never does this, but Raft must tolerate it. */
 	readonly isUnordered: boolean;
 	readonly #trace = createHash("sha256");
 	eventCount = 0;
 	/** The servers, keyed by address. */
 	readonly networkNodes = new Map<string, NetworkNode>();
-	/** Must be set before the servers start. */
+	/** The additional workloads of this run. They must be set before the servers start. */
 	workloads: readonly Workload[] = [];
 
 	constructor(options: WorldOptions) {
@@ -98,6 +102,7 @@ export class World {
 		return between(this.random, low, high);
 	}
 
+	/** Returns true with the given probability. */
 	chance(probability: number): boolean {
 		return this.random.next() < probability;
 	}
@@ -119,7 +124,7 @@ export class World {
 		});
 	}
 
-	/** Advances the simulated time. Promises that a timer's callback settles are handled before the next timer. */
+	/** Advances the simulated time. After each timer, pending promise callbacks run before the next timer fires. */
 	async run(ms: number): Promise<void> {
 		const untilMs = this.clock.monotonicMs() + ms;
 		await flushPromises();

@@ -1,10 +1,11 @@
 import { type EtcdServer, leaseMs } from "./server.ts";
 import type { EtcdWorld } from "./world.ts";
 
+/** Network conditions while the network is degraded. */
 const badWeather = { delayMsMin: 1, delayMsMax: 400, lossRate: 0.1, duplicateRate: 0 };
 
 /** The faults to inject, with their relative weights. Each fault ends on its own or when `clearFaults` is called. */
-const weightedFaults: readonly (readonly [weight: number, deed: (world: EtcdWorld) => Promise<void> | void])[] = [
+const weightedFaults: readonly (readonly [weight: number, inject: (world: EtcdWorld) => Promise<void> | void])[] = [
 	[5, (world) => restart(world, [world.pick(world.servers)])],
 	[4, (world) => restart(world, leaderAsList(world))],
 	[1, (world) => restart(world, world.servers)],
@@ -100,8 +101,8 @@ function startEtcd(world: EtcdWorld): void {
 }
 
 /**
- * Revokes the leader's lease, as an operator might. A leader that does not notice keeps serving reads until the lease
- * would have expired.
+ * Revokes all leases, including the leader's, as an operator might. A leader that does not notice keeps serving reads
+ * until its lease would have expired, so stale reads are tolerated until then.
  */
 function revokeLeases(world: EtcdWorld): void {
 	world.trace("all leases are revoked");

@@ -1,13 +1,15 @@
 import type { EtcdWorld } from "./world.ts";
 
 /**
- * Stop losing batches after this time, because the leader then needs a while to collect enough entries for a snapshot.
+ * No batches are lost after this time, so that the run can still recover. Recovery needs a new snapshot, and the leader
+ * takes a while to collect enough entries for one.
  */
 const untilMs = 40_000;
 
 /**
- * Makes etcd lose a batch of the log, and restarts a follower that needs it. The follower must refuse to start rather
- * than skip the batch. After the leader's next snapshot, the batch is no longer needed.
+ * Repeatedly makes etcd lose a batch of log entries, and restarts a follower that needs it. The follower must fail to
+ * start rather than skip the batch. It can start again after the leader's next snapshot, which makes the batch
+ * unnecessary.
  */
 export async function lostBatches(world: EtcdWorld, shouldStop: () => boolean): Promise<void> {
 	while (!shouldStop() && world.clock.monotonicMs() < untilMs) {

@@ -11,6 +11,7 @@ import { openEndpoints } from "../cluster/workloads.ts";
 import { Machine } from "../machine.ts";
 import type { EtcdWorld } from "./world.ts";
 
+/** Duration of the etcd lease with which a server holds the leadership. */
 export const leaseMs = 2_000;
 /** Delay before a server that failed to start is started again. */
 const restartMs = 1_000;
@@ -26,6 +27,7 @@ export class EtcdServer implements TargetServer {
 	#clock: Clock;
 	/** Counts boots, so that a slow start can detect that the server has booted again since. */
 	#bootCount = 0;
+	/** When this server applied the end of each session that held a lock, by session ID. */
 	readonly #sessionEnds = new Map<string, number>();
 	log: EtcdLog<CommandResult> | undefined;
 	store: StateStore | undefined;
@@ -41,10 +43,12 @@ export class EtcdServer implements TargetServer {
 		this.#clock = this.#machine.clock(world.clock);
 	}
 
+	/** Whether the server has finished starting and has not crashed since. */
 	get isUp(): boolean {
 		return this.#machine.isRunning && this.endpoints !== undefined;
 	}
 
+	/** Whether the machine has power, even if the server on it is still starting. */
 	get isOn(): boolean {
 		return this.#machine.isRunning && this.#bootCount > 0;
 	}
@@ -127,7 +131,8 @@ export class EtcdServer implements TargetServer {
 		} catch (error) {
 			const { code, message } = error as DiscoError;
 			world.trace(`${this.id} does not start: ${message}`);
-			// The service manager keeps restarting the server until the leader has written a snapshot.
+			// A lost batch is expected to prevent the start. Keep restarting the server, as a service manager would, until
+			// the leader has written a snapshot.
 			if (code === "LOG_CORRUPT" && world.hasLostBatches) clock.after(restartMs, () => this.boot());
 			else world.invariants.broken(`${this.id} does not start: ${message}`);
 			return;
@@ -135,7 +140,7 @@ export class EtcdServer implements TargetServer {
 		if (this.#bootCount !== bootCount) return;
 
 		this.store = store;
-		// The endpoints observe only what is applied from now on.
+		// The endpoints observe only changes that are applied from now on, so they do not know about earlier lock-delays.
 		this.stateSinceMs = world.clock.monotonicMs();
 		this.endpoints = openEndpoints(world, {
 			server: this,
@@ -168,7 +173,8 @@ export class EtcdServer implements TargetServer {
 
 		const { etcdDelayMsMax } = this.#world;
 		const workMs = etcdDelayMsMax === 0 ? 0 : this.#world.between(0, etcdDelayMsMax);
-		return { requestMs: oneWayDelayMs() + workMs, answerMs: this.isDeaf ? Number.POSITIVE_INFINITY : oneWayDelayMs() };
+		const requestMs = oneWayDelayMs() + workMs;
+		return { requestMs, answerMs: this.isDeaf ? Number.POSITIVE_INFINITY : oneWayDelayMs() };
 	}
 
 	/** Wraps a state machine so that each applied command is checked against the invariants. */
@@ -192,7 +198,10 @@ export class EtcdServer implements TargetServer {
 	}
 }
 
-/** Returns the value that a command writes to a key, if any. A `runKeyClient` writes each value only once. */
+/**
+ * Returns the value that a command writes to a key, if any. `runKeyClient` writes each value only once, so a value that
+ * appears at two indexes means that a command was applied twice.
+ */
 function writtenValue(encoded: Uint8Array): string | undefined {
 	const command = decodeCommand(encoded);
 	if (command.kind !== "kv") return undefined;

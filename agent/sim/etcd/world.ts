@@ -8,8 +8,11 @@ import { EtcdServer } from "./server.ts";
 export class EtcdWorld extends World implements ClientWorld {
 	readonly etcd = new MemoryEtcd(this.clock);
 	readonly servers: readonly EtcdServer[];
+	/** Wraps each server's etcd client, so that a test can plant a bug in it. */
 	readonly sabotage: (client: EtcdClient) => EtcdClient;
+	/** Whether reads without `?consistent` must also return the latest data. */
 	readonly trustsLeader = true;
+	// Such reads may be stale until this time, because the leader's lease was revoked.
 	revokedUntilMs = 0;
 	/** Restarts etcd. Undefined while etcd is running. */
 	startEtcd: (() => void) | undefined;
@@ -19,7 +22,7 @@ export class EtcdWorld extends World implements ClientWorld {
 	lateRate = 0.003;
 	/** Maximum time that etcd takes to process a call. On a slow disk, this can exceed the deadline. */
 	etcdDelayMsMax = 0;
-	/** Maps each written value to the index of its log entry. */
+	/** Maps each written value to the index of its log entry, to check that no write is applied twice. */
 	readonly written = new Map<string, number>();
 
 	constructor(

@@ -65,7 +65,7 @@ Decided by
 
 Overruled
   key_prefix "" { policy = "write" }
-    base, line 1: a shorter prefix
+    base, line 1: a longer prefix takes precedence
 
 Allowed with
   key "app/color" { policy = "write" }
@@ -151,7 +151,7 @@ Allowed with
 			2,
 			'Warning: typo:1:1: unknown resource "service_prefx" has no effect; did you mean service_prefix?\n',
 		],
-		["+wrong key:read a", 1, 'Error: wrong:1:20: key "a": "zap" is not deny, read, list or write\n'],
+		["+wrong key:read a", 1, 'Error: wrong:1:20: key "a": expected deny, read, list or write, but got "zap"\n'],
 		["+latin key:read a", 1, "Error: latin, line 1: not UTF-8 text (byte 0xfc); save it as UTF-8\n"],
 		["+web", 1, "Error: nothing to evaluate: specify a PERMISSION and a NAME, as in key:write app/db\n"],
 		["+web key:write", 1, "Error: key:write needs a name, as in key:write web\n"],

@@ -6,6 +6,7 @@ import type { FamilyRules } from "./rule.ts";
 const reads = { needs: (requester: Requester) => requester.require(aclRead) };
 const writes = { needs: (requester: Requester) => requester.require(aclWrite) };
 
+/** The authorization rule for each ACL endpoint. */
 export const aclRules: FamilyRules<"acl"> = {
 	bootstrap: { open: "it creates the first token, and works only once" },
 	replication: { open: "monitoring reads it without a token, as in Consul" },
@@ -25,6 +26,7 @@ export const aclRules: FamilyRules<"acl"> = {
 	ownToken: { open: "the caller already has the token" },
 	expandedToken: {
 		needs: (requester, accessorId) => {
+			// Without an accessor ID, the caller is reading its own token, which needs no permission.
 			if (accessorId !== undefined) requester.require(aclRead);
 		},
 		shows: (requester, result, accessorId) =>
@@ -53,7 +55,9 @@ export const aclRules: FamilyRules<"acl"> = {
 	uses: reads,
 };
 
-/** Hides the secret unless the requester could create tokens anyway. */
+/**
+ * Hides the token's secret unless the requester has `acl:write`, with which it could create an equivalent token anyway.
+ */
 function withoutSecret(requester: Requester, token: AclToken): AclToken {
 	return requester.may(aclWrite, "") ? token : { ...token, secretId: hiddenToken };
 }

@@ -2,14 +2,20 @@ import { findServiceName } from "./catalog-rules.ts";
 import { nodeWrite, type Requester, serviceWrite } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
 
-/** An agent fetches its actions with its own token, which has write permission on its node. */
+/**
+ * An agent fetches the actions that are queued for it, and reports their results, with its own token. That token has
+ * write permission on the agent's node.
+ */
 const ownNode = { needs: (requester: Requester, node: string) => requester.require(nodeWrite, node) };
 
+/**
+ * The authorization rules for remote actions, such as deregistering a service, that the servers pass on to an agent.
+ */
 export const agentsRules: FamilyRules<"agents"> = {
 	act: {
 		needs: (requester, node, { serviceId }) => {
 			if (serviceId === "") return requester.require(nodeWrite, node);
-			// The method itself reports an unknown service.
+			// If the service does not exist, there is no permission to check, and the method itself returns the error.
 			const service = findServiceName(requester, node, serviceId);
 			if (service !== undefined) requester.require(serviceWrite, service);
 		},

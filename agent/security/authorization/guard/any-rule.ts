@@ -3,7 +3,10 @@ import type { AnyMethod } from "../../../endpoints/index.ts";
 import type { PermissionsSource, TokenPermissions } from "../../policy/index.ts";
 import type { Requester, RuleDependencies } from "./requester.ts";
 
-/** A rule with its method's types erased. The `Rules` type has already checked that each rule matches its method. */
+/**
+ * A `Rule` (see rule.ts for the meaning of each field) with its method's types erased, so that one function can enforce
+ * the rule of any method. The `Rules` type has already checked that each rule matches its method.
+ */
 export interface AnyRule {
 	readonly open?: string;
 	readonly needs?: (requester: Requester, ...args: unknown[]) => void;
@@ -13,8 +16,8 @@ export interface AnyRule {
 }
 
 /**
- * Looks up the permissions of requests. The optional methods come from `ServerPermissions`; without them, permissions
- * are looked up again after each read.
+ * Looks up the permissions of tokens. The optional methods are described in `ServerPermissions`. If they are absent,
+ * the guard detects a change by looking up the permissions again after each read.
  */
 export interface Permissions extends PermissionsSource {
 	isCurrent?(found: TokenPermissions): boolean;
@@ -26,7 +29,10 @@ export function requestToken(args: readonly unknown[]): string {
 	return (args.at(-1) as { readonly token: string }).token;
 }
 
-/** Calls a method and enforces its rule. */
+/**
+ * Checks the requester's permissions, calls the method, and removes anything from the result that the requester may not
+ * read.
+ */
 export function applyRule(
 	method: AnyMethod,
 	{ needs, shows, runs }: AnyRule,

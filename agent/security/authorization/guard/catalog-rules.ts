@@ -17,10 +17,12 @@ import { nodeRead, nodeWrite, type Requester, serviceRead, serviceWrite } from "
 import type { FamilyRules } from "./rule.ts";
 import { cachedView, listView, type View } from "./views.ts";
 
+/** The authorization rule for each catalog endpoint. */
 export const catalogRules: FamilyRules<"catalog"> = {
 	register: { needs: (requester, registration) => requireRegistration(requester, registration) },
 	deregister: {
 		needs: (requester, { node, serviceId, checkId }) => {
+			// Write permission on a node allows removing anything from it.
 			if (requester.may(nodeWrite, node)) return;
 			if (serviceId !== undefined) requester.require(serviceWrite, requireServiceName(requester, node, serviceId));
 			else if (checkId !== undefined) requireCheckRemoval(requester, node, checkId);
@@ -51,21 +53,20 @@ export const catalogRules: FamilyRules<"catalog"> = {
 			if (value === undefined) return result;
 
 			const view = cachedView<NodeWithServices>(value, requester.permissions, () => readableNode(requester, value));
-			return andThen(view, (resolved) =>
-				withView<NodeWithServices | undefined>(
-					requester,
-					result,
-					resolved.value === hiddenNode ? noNode : resolved,
-					() => {
-						if (filter === "" || resolved.value === hiddenNode) return true;
-						const matchesFilter = requester.deps.filters.service(filter);
-						return inSlices(
-							someInSteps(value.services, (each) => !requester.may(serviceRead, each.service) && matchesFilter(each)),
-							nodeClock,
-						);
-					},
-				),
-			);
+			return andThen(view, (resolved) => {
+				const isNodeHidden = resolved.value === hiddenNode;
+				const hidesMatchingService = () => {
+					if (filter === "" || isNodeHidden) return true;
+					const matchesFilter = requester.deps.filters.service(filter);
+					return inSlices(
+						someInSteps(value.services, (each) => !requester.may(serviceRead, each.service) && matchesFilter(each)),
+						nodeClock,
+					);
+				};
+
+				const visible = isNodeHidden ? noNode : resolved;
+				return withView<NodeWithServices | undefined>(requester, result, visible, hidesMatchingService);
+			});
 		},
 	},
 };
@@ -75,10 +76,15 @@ interface NodeWithServices {
 	readonly services: readonly ServiceRecord[];
 }
 
-/** Placeholder for a node that the requester may not read. It is an object because only objects can be cached. */
+/**
+ * Placeholder for a node that the requester may not read. It is used instead of undefined because `cachedView` can
+ * store only objects.
+ */
 const hiddenNode = { services: [] } as unknown as NodeWithServices;
+/** The view that is returned for a hidden node, which looks as if the node did not exist. */
 const noNode = { value: undefined, isPartial: true } as const;
 
+/** Returns the node with only the services that the requester may read, or `hiddenNode` if it may not read the node. */
 function readableNode(requester: Requester, whole: NodeWithServices): View<NodeWithServices> {
 	if (!requester.may(nodeRead, whole.node.node)) return { value: hiddenNode, isPartial: true };
 	const services = whole.services.filter(({ service }) => requester.may(serviceRead, service));
@@ -104,8 +110,9 @@ function hidesInstances(requester: Requester, services: readonly TaggedService[]
 }
 
 /**
- * Requires the same permissions as Consul and in the same order, because the first missing one is reported. Agents
- * resend their node's fields with each service, so those fields need a permission only if they change something.
+ * Checks the permissions for a registration. It checks the same ones as Consul and in the same order, so that the error
+ * names the same missing permission. Agents resend their node's fields with each service, so `node:write` is required
+ * only if the node is new or those fields change.
  */
 function requireRegistration(requester: Requester, registration: Registration): void {
 	const { node, service, checks } = registration;
@@ -115,6 +122,7 @@ function requireRegistration(requester: Requester, registration: Registration): 
 	if (existing === undefined || changesNode(registration, existing)) requester.require(nodeWrite, node);
 
 	if (service !== undefined) {
+		// Reusing the ID of an existing service overwrites that service, so its name needs write permission too.
 		const replaced = findServiceName(requester, node, service.id);
 		// Consul's error does not say which permission is missing here.
 		if (replaced !== undefined && !requester.may(serviceWrite, replaced)) {
@@ -125,6 +133,10 @@ function requireRegistration(requester: Requester, registration: Registration): 
 	for (const check of checks) requireCheck(requester, node, check, service?.id);
 }
 
+/**
+ * Requires write permission for the node or service that a check belongs to. The caller has already checked the
+ * permission for `registeredServiceId`, the service that is registered in the same request.
+ */
 function requireCheck(
 	requester: Requester,
 	node: string,
@@ -164,14 +176,17 @@ function requireServiceName(requester: Requester, node: string, serviceId: strin
 	return service;
 }
 
-/** Returns the name of the service with this ID. */
+/** Returns the name of the service with this ID on a node, or undefined if there is no such service. */
 export function findServiceName(requester: Requester, node: string, serviceId: string): string | undefined {
 	const service = requester.deps.state.catalogRecords.service(node, serviceId);
 	// The catalog matches IDs case-insensitively, but Consul's permission checks do not.
 	return service?.id === serviceId ? service.service : undefined;
 }
 
-/** Consul reports an unknown ID instead of a missing permission. */
+/**
+ * Returns the error for a service or check ID that does not exist. As in Consul, this is not reported as a missing
+ * permission.
+ */
 function unknownIdError(what: string): DiscoError {
 	return new DiscoError("CATALOG_ID_UNKNOWN", `Unknown ${what}`);
 }

@@ -21,7 +21,7 @@ test("the programs that read keys reveal no other keys, services and nodes", asy
 	const permissions = compilePermissions([parsePolicy(rules, "test")], "deny");
 	const by = new Requester({ accessorId: "", permissions }, true, { state: store } as RuleDependencies);
 	const { list } = consumerRules;
-	if (!("shows" in list) || list.shows === undefined) throw new Error("the rule shows a part of the answer");
+	if (!("redact" in list) || list.shows === undefined) throw new Error("the rule shows a part of the answer");
 
 	expect(await list.shows(by, result, subject, read)).toMatchObject({
 		filteredByAcls: true,
@@ -38,7 +38,7 @@ test("a balancer's routes reveal no other services and nodes", async () => {
 	const permissions = compilePermissions([parsePolicy(rules, "test")], "deny");
 	const by = new Requester({ accessorId: "", permissions }, true, { state: store } as RuleDependencies);
 	const { tools } = consumerRules;
-	if (!("shows" in tools) || tools.shows === undefined) throw new Error("the rule shows a part of the answer");
+	if (!("redact" in tools) || tools.shows === undefined) throw new Error("the rule shows a part of the answer");
 	expect(await tools.shows(by, await endpoints.consumers.tools(read), read)).toMatchObject({
 		filteredByAcls: true,
 		value: [{ Routes: [route("shop", "n1")] }],
@@ -55,7 +55,7 @@ test("the token of a machine sees the state of all tools, but nothing about thei
 	const { tools } = consumerRules;
 
 	const seenBy = async (accessorId: string) => {
-		if (!("shows" in tools) || tools.shows === undefined) throw new Error("the rule shows a part of the answer");
+		if (!("redact" in tools) || tools.shows === undefined) throw new Error("the rule shows a part of the answer");
 		const by = new Requester({ accessorId, permissions }, true, { state } as unknown as RuleDependencies);
 		return tools.shows(by, await endpoints.consumers.tools(read), read);
 	};
@@ -87,7 +87,7 @@ test("the request log reveals no other services, nodes and proxies", async () =>
 	const permissions = compilePermissions([parsePolicy('service "shop" { policy = "read" }', "test")], "deny");
 	const by = new Requester({ accessorId: "", permissions }, true, { state: store } as RuleDependencies);
 	const { requests } = consumerRules;
-	if (!("shows" in requests) || requests.shows === undefined) throw new Error("the rule shows a part of the answer");
+	if (!("redact" in requests) || requests.shows === undefined) throw new Error("the rule shows a part of the answer");
 
 	const shown = await requests.shows(by, await result, question, read);
 	expect(shown).toMatchObject({ filteredByAcls: true, value: { Requests: [{ Service: "shop", Instance: "web" }] } });
@@ -113,7 +113,7 @@ test("the traffic reveals no other services and nodes", async () => {
 	const permissions = compilePermissions([parsePolicy('service "shop" { policy = "read" }', "test")], "deny");
 	const by = new Requester({ accessorId: "", permissions }, true, { state: store } as RuleDependencies);
 	const { traffic } = consumerRules;
-	if (!("shows" in traffic) || traffic.shows === undefined) throw new Error("the rule shows a part of the answer");
+	if (!("redact" in traffic) || traffic.shows === undefined) throw new Error("the rule shows a part of the answer");
 	const shown = await traffic.shows(by, result, { Routes: ["a"], Services: [], View: "counts" }, read);
 
 	expect(shown).toMatchObject({ filteredByAcls: true, value: { Balancers: [{ Routes: [{ Service: "shop" }] }] } });

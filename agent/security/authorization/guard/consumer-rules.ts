@@ -6,20 +6,25 @@ import { isMachineToken } from "./operator-rules.ts";
 import { agentRead, keyRead, keyWrite, nodeRead, nodeWrite, type Requester, serviceRead } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
 
+/** The permission that is needed to read each kind of object that a client can use. */
 const subjects = { service: serviceRead, node: nodeRead, key: keyRead, prefix: keyRead } as const;
 
 const keyPath = "/v1/kv/";
 
 /**
- * Returns whether a consumer's request path is safe to show: it contains no key, a key that the caller has already
- * supplied, or a key that the caller may read.
+ * Returns whether the caller may see the path of a consumer's request, which can reveal the name of a key. It may if
+ * the path is not for a key, if the key is a prefix of the name that the caller asked about (and so already knows), or
+ * if the caller may read the key.
  */
 function mayReadRequest(requester: Requester, request: string, { Name }: Use): boolean {
 	const key = request.startsWith(keyPath) ? request.slice(keyPath.length) : "";
 	return Name.startsWith(key) || requester.may(keyRead, key);
 }
 
-/** Hides a consumer's service and host if the caller may not read them. */
+/**
+ * Hides a consumer's service and host name if the caller may not read them. A hidden host name is replaced with the IP
+ * address.
+ */
 function redactConsumer(requester: Requester, consumer: Consumer): Consumer {
 	const { Service, Host, Node, Address } = consumer;
 	const mayReadService = Service === "" || requester.may(serviceRead, Service);
@@ -28,15 +33,17 @@ function redactConsumer(requester: Requester, consumer: Consumer): Consumer {
 	return { ...consumer, Service: mayReadService ? Service : "", Host: mayReadHost ? Host : Address };
 }
 
-/** Removes the steps that ran on agents that the caller may not read. */
+/**
+ * Removes the steps of a trace that ran on agents that the caller may not read. The Raft commit step is always kept.
+ */
 function redactTrace(requester: Requester, trace: Trace): Trace {
 	const steps = trace.Steps.filter(({ Name, Node: node }) => Name === "raft" || requester.may(agentRead, node));
 	return steps.length === trace.Steps.length ? trace : { ...trace, Steps: steps };
 }
 
 /**
- * Removes a route unless the caller may read its service and all of its nodes, because a route's problems mention
- * instances.
+ * Removes routes from a tool's report unless the caller may read the route's service and the nodes of all its
+ * instances. The nodes matter because a route's problem descriptions mention its instances.
  */
 export function withReadableRoutes(tool: Tool, mayRead: (resource: "service" | "node", name: string) => boolean): Tool {
 	const routes = tool.Routes?.filter(
@@ -58,19 +65,30 @@ function mayReadAnyService(requester: Requester): boolean {
 	return services.some(([first]) => first !== undefined && requester.may(serviceRead, first.service.service));
 }
 
-/** Rejects a caller that could not see anything, because each query causes work on the balancers. */
+/**
+ * Rejects a caller that may not read any service. Its result would be empty anyway, and each query causes work on the
+ * balancers.
+ */
 function requireAnyService(requester: Requester): void {
 	if (!mayReadAnyService(requester)) requester.require(serviceRead);
 }
 
+/** Returns whether the caller may read a route's service and every node that its traffic data mentions. */
 function mayReadTraffic(requester: Requester, { Service, Instances = [], History }: RouteTrafficDetail): boolean {
-	const names = History
+	const historicInstances = History
 		? [...History.Instances.map(({ Name }) => Name), ...History.Marks.map(({ Instance }) => Instance)]
 		: [];
-	const nodes = [...Instances.map(({ Node }) => Node), ...names.map((name) => name.slice(name.lastIndexOf("@") + 1))];
+	// An instance's name ends with `@NODE`.
+	const historicNodes = historicInstances.map((name) => name.slice(name.lastIndexOf("@") + 1));
+
+	const nodes = [...Instances.map(({ Node }) => Node), ...historicNodes];
 	return requester.may(serviceRead, Service) && nodes.every((node) => requester.may(nodeRead, node));
 }
 
+/**
+ * The authorization rules for the endpoints that show how the cluster is used: which clients (consumers) read a
+ * service, node or key, which of disco's tools are running, and which requests the balancers serve.
+ */
 export const consumerRules: FamilyRules<"consumers"> = {
 	// An agent already needs this permission to register its node.
 	report: { needs: (requester, node) => requester.require(nodeWrite, node) },
@@ -83,8 +101,8 @@ export const consumerRules: FamilyRules<"consumers"> = {
 					requester.may(nodeRead, node) && mayReadRequest(requester, request, subject),
 			);
 			const value = readable.map((consumer) => redactConsumer(requester, consumer));
-			const isPartial = value.some((consumer, position) => consumer !== readable[position]);
-			return withView(requester, result, { value, isPartial: isPartial || value.length < result.value.length });
+			const isRedacted = value.some((consumer, position) => consumer !== readable[position]);
+			return withView(requester, result, { value, isPartial: isRedacted || value.length < result.value.length });
 		},
 	},
 
@@ -95,12 +113,12 @@ export const consumerRules: FamilyRules<"consumers"> = {
 				({ Node: node, Service }) => requester.may(nodeRead, node) && requester.may(serviceRead, Service),
 			);
 			const value = readable.map((trace) => redactTrace(requester, trace));
-			const isPartial = value.some((trace, position) => trace !== readable[position]);
-			return withView(requester, result, { value, isPartial: isPartial || value.length < result.value.length });
+			const isRedacted = value.some((trace, position) => trace !== readable[position]);
+			return withView(requester, result, { value, isPartial: isRedacted || value.length < result.value.length });
 		},
 	},
 
-	// Only balancers may write these keys.
+	// Only balancers may call this method. They are recognized by their write permission for the routes' state keys.
 	balancerTurn: { needs: (requester) => requester.require(keyWrite, routeKeys.state) },
 
 	requests: {
@@ -108,15 +126,16 @@ export const consumerRules: FamilyRules<"consumers"> = {
 		shows: (requester, result) => {
 			const { Requests, Balancers, Silent } = result.value;
 			const nodeName = (node: string) => (requester.may(nodeRead, node) ? node : "a hidden node");
+			// An instance's name ends with `@NODE`. Remove that suffix if the caller may not read the node.
+			const instanceName = (instance: string) =>
+				instance.replace(/@([^@]*)$/, (suffix, node: string) => (requester.may(nodeRead, node) ? suffix : ""));
 
 			const value = {
 				...result.value,
 				Requests: Requests.filter(({ Service }) => requester.may(serviceRead, Service)).map((request) => ({
 					...request,
 					Node: nodeName(request.Node),
-					Instance: request.Instance.replace(/@([^@]*)$/, (whole, node: string) =>
-						requester.may(nodeRead, node) ? whole : "",
-					),
+					Instance: instanceName(request.Instance),
 				})),
 				Balancers: Balancers.map((each) => ({
 					...each,
@@ -148,6 +167,8 @@ export const consumerRules: FamilyRules<"consumers"> = {
 
 	tools: {
 		shows: (requester, result) => {
+			// A cluster machine's own token may see the file states of every tool, because `disco status` must work with that
+			// token.
 			const maySeeStates = isMachineToken(requester);
 			const readable = result.value.flatMap((tool) => {
 				if (requester.may(agentRead, tool.Node)) return tool;

@@ -3,6 +3,10 @@ import type { FamilyRules } from "./rule.ts";
 
 const writes = { needs: (requester: Requester) => requester.require(aclWrite) };
 
+/**
+ * The authorization rules for the endpoints that admit agents to a secure cluster, remove them, and rotate the
+ * cluster's keys.
+ */
 export const enrollmentRules: FamilyRules<"enrollment"> = {
 	createToken: writes,
 	tokens: { needs: (requester) => requester.require(aclRead) },
@@ -20,6 +24,6 @@ export const enrollmentRules: FamilyRules<"enrollment"> = {
 	remove: writes,
 	createGossipKey: { needs: (requester) => requester.require(keyringWrite) },
 	// An agent uses its own token, which has write permission on its node. The leader of another datacenter uses its
-	// replication token.
+	// replication token, which has write permission on the name that represents that datacenter (`*.DATACENTER`).
 	gossipKey: { needs: (requester, node) => requester.require(nodeWrite, node) },
 };

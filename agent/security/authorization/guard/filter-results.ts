@@ -21,8 +21,11 @@ export function mayReadCheck(requester: Requester): (check: CheckRecord) => bool
 }
 
 /**
- * Replaces the result's value with a view. If the view is partial and the requester has a token, `hidesAnything`
- * decides whether `filteredByAcls` is set.
+ * Returns the result with its value replaced by a view, which is the part of the value that the requester may read.
+ *
+ * If the view is partial, the result is marked with `filteredByAcls`, except in two cases: anonymous requests are never
+ * told that something was removed, and `hidesAnything` can return false to say that the request's `?filter=` would have
+ * dropped the removed elements anyway.
  */
 export function withView<Value>(
 	requester: Requester,
@@ -58,6 +61,10 @@ export function filterReadable<Item>(
 	);
 }
 
+/**
+ * Returns whether any element that `mayRead` rejects matches the filter. Call it only if at least one element is
+ * hidden, because it always returns true if there is no filter.
+ */
 function hidesMatchingItem<Item>(
 	list: readonly Item[],
 	mayRead: (item: Item) => boolean,

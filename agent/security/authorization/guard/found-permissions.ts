@@ -4,8 +4,8 @@ import type { PermissionsSource, TokenPermissions } from "../../policy/index.ts"
 /** Resolves the permissions of tokens on a server, from its own state or from the primary datacenter. */
 export interface ServerPermissions extends PermissionsSource {
 	/**
-	 * Whether denials are only counted instead of enforced. Every request must then look up its permissions, so that it
-	 * is counted.
+	 * Whether denials are only counted instead of enforced, as happens while an open cluster is being secured. Responses
+	 * must then not be served from a cache, because each request has to pass through the permission check to be counted.
 	 */
 	readonly countsOnly?: boolean;
 	/** Returns a promise only if the lookup has to wait, for example for the primary datacenter. */
@@ -19,9 +19,12 @@ export interface ServerPermissions extends PermissionsSource {
 	whenChanged(secret: string, found: FoundPermissions, onChange: () => void): () => void;
 }
 
+/**
+ * The result of looking up a token's permissions, with the data that is needed to tell whether it is still up to date.
+ */
 export interface FoundPermissions extends TokenPermissions {
 	/** When the permissions must be looked up again; `Infinity` for a token of this datacenter that never expires. */
 	readonly expiresMs: number;
-	/** Increases with every change to an ACL table. */
+	/** A counter that increases with every change to an ACL table, as it was at the time of the lookup. */
 	readonly generation: number;
 }

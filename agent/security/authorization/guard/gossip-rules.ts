@@ -7,6 +7,7 @@ import { eventRead, eventWrite, nodeRead, nodeWrite } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
 import { listView } from "./views.ts";
 
+/** The authorization rules for network coordinates. */
 export const coordinateRules: FamilyRules<"coordinate"> = {
 	update: { needs: (requester, { node }) => requester.require(nodeWrite, node) },
 	nodes: {
@@ -18,15 +19,18 @@ export const coordinateRules: FamilyRules<"coordinate"> = {
 	sortNear: { open: "it only changes the order of a list that the caller already has" },
 };
 
+/** The authorization rules for user events. */
 export const eventRules: FamilyRules<"event"> = {
 	fire: { needs: (requester, { name }) => requireEvent(requester, name) },
 	list: {
-		shows: (requester, result) =>
-			andThen(
-				listView(result.value, requester.permissions, ({ name }) => requester.may(eventRead, name)),
-				({ value, isPartial }) =>
-					isPartial ? { ...result, value, ...(requester.hasToken ? { filteredByAcls: true as const } : {}) } : result,
-			),
+		shows: (requester, result) => {
+			const view = listView(result.value, requester.permissions, ({ name }) => requester.may(eventRead, name));
+			return andThen(view, ({ value, isPartial }) => {
+				if (!isPartial) return result;
+				// Anonymous requests are not told that events were removed.
+				return requester.hasToken ? { ...result, value, filteredByAcls: true as const } : { ...result, value };
+			});
+		},
 	},
 	receive: { open: "events arrive by gossip, which is protected by a shared key" },
 };

@@ -29,9 +29,9 @@ export interface GuardDependencies extends Omit<RuleDependencies, "permissionsOf
 }
 
 /**
- * Wraps a server's own endpoints so that every request is authorized. Operations that the token may not perform fail
- * with `PERMISSION_DENIED`, and results that it may not read are filtered out. Unknown and expired tokens fail with
- * `ACL_NOT_FOUND`.
+ * Wraps the endpoints that a server implements so that every request is authorized. Operations that the token may not
+ * perform fail with `PERMISSION_DENIED`, and results that it may not read are filtered out. Unknown and expired tokens
+ * fail with `ACL_NOT_FOUND`.
  */
 export function guardEndpoints<Own extends Endpoints>(own: Own, deps: GuardDependencies): Own & GuardedEndpoints {
 	const { permissions, datacenter } = deps;
@@ -41,6 +41,8 @@ export function guardEndpoints<Own extends Endpoints>(own: Own, deps: GuardDepen
 	return {
 		...guardWith(own, { permissions, datacenter, deps: ruleDeps }),
 		[guard]: {
+			// A dry run (`disco acl explain`) uses read-only endpoints, and replaces the token's permissions with
+			// `authorizer`, which can record the permissions that a request needs.
 			dryRun: (authorizer: Authorizer) => {
 				const requesterPermissions = (secret: string) =>
 					andThen(permissionsOf(secret), (found) => ({ ...found, permissions: authorizer }));
@@ -56,7 +58,8 @@ export function guardEndpoints<Own extends Endpoints>(own: Own, deps: GuardDepen
 }
 
 /**
- * Guards the user events of a client agent, which stores them itself. If `permissions` is undefined, ACLs are disabled.
+ * Guards the user event endpoints of a client agent. A client agent stores events itself, so no server checks these
+ * requests. If `permissions` is undefined, ACLs are disabled.
  */
 export function guardEvents(
 	events: EventEndpoints,
@@ -69,6 +72,7 @@ export function guardEvents(
 	return { ...guardOwnEvents(events, { permissions, datacenter, deps }), [guard]: {} };
 }
 
+/** A group of related endpoints, such as `kv` or `catalog`. */
 type Family = keyof Endpoints;
 
 interface GuardContext {
@@ -77,12 +81,14 @@ interface GuardContext {
 	readonly deps: RuleDependencies;
 }
 
+/** Returns the endpoints with each method wrapped in its authorization rule. */
 function guardWith<Own extends Endpoints>(own: Own, context: GuardContext): Own {
 	const guarded = (Object.keys(rules) as Family[]).flatMap((family) => {
 		const methods = own[family];
 		return methods === undefined ? [] : [[family, guardFamily(family, methods, context)]];
 	});
 
+	// Events need special handling, so their entry in `guarded` is overridden.
 	const { event } = own;
 	return {
 		...own,
@@ -91,7 +97,10 @@ function guardWith<Own extends Endpoints>(own: Own, context: GuardContext): Own 
 	};
 }
 
-/** Events for another datacenter are authorized there, because this datacenter may not know their tokens. */
+/**
+ * Guards the event endpoints. An event that is fired at another datacenter is not checked here but in that datacenter,
+ * because the token may be valid only there.
+ */
 function guardOwnEvents(events: EventEndpoints, context: GuardContext): EventEndpoints {
 	const guarded = guardFamily("event", events, context);
 	return {
@@ -122,6 +131,7 @@ interface GuardedMethod {
 	readonly rule: AnyRule;
 }
 
+/** Wraps one method so that it enforces its rule. */
 function guardMethod({ family, name, method, rule }: GuardedMethod, { permissions, deps }: GuardContext): AnyMethod {
 	const { open, finds } = rule;
 	if (open !== undefined) return method;
@@ -129,18 +139,21 @@ function guardMethod({ family, name, method, rule }: GuardedMethod, { permission
 
 	const resolveRequester = (token: string): MaybePromise<Requester> =>
 		andThen(permissions.permissionsOf(token), (found) => new Requester(found, token !== "", deps));
+
+	// `health.serviceNow` must return synchronously, so it cannot wait for a token lookup.
 	if (name === "serviceNow") return guardSyncRead(method, rule, resolveRequester);
 
 	if (!isRead(family, name)) {
 		return async (...args) => {
 			const requester = await resolveRequester(requestToken(args));
-			// User events have no author, and on client agents their guard cannot look up token names.
+			// Record the token's name as the author of a write. User events, which have no method kind, are excluded: they
+			// have no author, and a client agent cannot look up token names.
 			const hasAuthor = findMethodKind(family, name) !== undefined;
 			return applyRule(method, rule, requester, hasAuthor ? withAuthor(args, requester) : args);
 		};
 	}
 
-	// `event.list` uses a different option name for the index.
+	// These options make a read return without blocking. `event.list` uses a different name for the index.
 	const withoutWait = family === "event" ? { index: 0n } : { minIndex: 0 };
 	return guardRead({ method, rule, permissions, deps, withoutWait });
 }
@@ -163,7 +176,8 @@ function withoutWrites<Own extends Endpoints>(own: Own): Own {
 				: rejectWrite();
 	});
 
-	// `event.fire` and `operator.keyring` are not routed, so `wrapMethods` has not wrapped them.
+	// `wrapMethods` wraps only the methods that can be forwarded to another server. `event.fire` and `operator.keyring`
+	// are not among them, so they are disabled separately below.
 	const { event, operator, consumers } = readOnly;
 	const change = own.kv.change?.bind(own.kv);
 	const dry = { isDry: true, consistency: "stale" } as const;
@@ -171,7 +185,8 @@ function withoutWrites<Own extends Endpoints>(own: Own): Own {
 
 	return {
 		...readOnly,
-		// The keys that a change touches are known only once it has been planned.
+		// Plan `kv.change` instead of rejecting it, because planning is what reveals the keys, and so the permissions, that
+		// it needs.
 		...(change === undefined ? {} : { kv: { ...readOnly.kv, change: planChange } }),
 		...(consumers === undefined ? {} : { consumers: withoutBalancerEffects(consumers) }),
 		...(event === undefined ? {} : { event: { ...event, fire: rejectWrite } }),
@@ -179,7 +194,10 @@ function withoutWrites<Own extends Endpoints>(own: Own): Own {
 	};
 }
 
-/** A dry run must neither act as a balancer nor make the balancers log all requests. */
+/**
+ * Removes the side effects that consumer reads have on balancers. A dry run must not wait for queries as a balancer
+ * does, and must not make the balancers start logging all requests.
+ */
 function withoutBalancerEffects(own: NonNullable<Endpoints["consumers"]>): typeof own {
 	return {
 		...own,
@@ -201,8 +219,9 @@ function isRead(family: Family, name: string): boolean {
 }
 
 /**
- * Guards a method that returns undefined if it has no immediate result. The caller then falls back to another method,
- * which reports errors.
+ * Guards a synchronous method that returns undefined if it has no immediate result. The guard also returns undefined if
+ * the token lookup has to wait or the request is denied. The caller then falls back to the asynchronous method, which
+ * reports any error.
  */
 function guardSyncRead(
 	method: AnyMethod,

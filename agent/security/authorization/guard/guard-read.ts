@@ -15,7 +15,8 @@ interface ReadDependencies {
 
 /**
  * Guards a read that may block until something changes. A result is returned only if the token still has the
- * permissions that it was filtered with. Otherwise, the method is called again without blocking.
+ * permissions that the result was filtered with. If they have changed, the method is called again, without blocking,
+ * under the new permissions.
  */
 export function guardRead(read: ReadDependencies): AnyMethod {
 	const { method, rule, permissions, deps } = read;
@@ -24,8 +25,8 @@ export function guardRead(read: ReadDependencies): AnyMethod {
 	const isCurrent = permissions.isCurrent?.bind(permissions);
 	if (runs !== undefined || isCurrent === undefined) return slowPath;
 
-	// Fast path: most reads do not block, and their permissions do not change while they run. `readWithRecheck` would
-	// double the guard's overhead for them.
+	// Fast path: most reads do not block, and their permissions do not change while they run. Handle those here, because
+	// `readWithRecheck` would double the guard's overhead.
 	return (...args) => {
 		const { token, minIndex } = args[args.length - 1] as ReadOptions;
 		if (minIndex > 0) return slowPath(...args);
@@ -51,12 +52,13 @@ export function guardRead(read: ReadDependencies): AnyMethod {
 	};
 }
 
-/** Repeats a read until it completes without a change to the token's permissions. */
+/** Retries a read until it completes without a change to the token's permissions. Only the first attempt may block. */
 async function readWithRecheck({ method, rule, permissions, deps, withoutWait }: ReadDependencies, args: unknown[]) {
 	const token = requestToken(args);
 	let found = await permissions.permissionsOf(token);
 
-	for (let attemptArgs = args; ; attemptArgs = [...args.slice(0, -1), { ...(args.at(-1) as object), ...withoutWait }]) {
+	const nonBlockingArgs = () => [...args.slice(0, -1), { ...(args.at(-1) as object), ...withoutWait }];
+	for (let attemptArgs = args; ; attemptArgs = nonBlockingArgs()) {
 		const requester = new Requester(found, token !== "", deps);
 		const result = await callUntilChanged((callArgs) => applyRule(method, rule, requester, callArgs), {
 			permissions,
@@ -64,20 +66,23 @@ async function readWithRecheck({ method, rule, permissions, deps, withoutWait }:
 			found,
 			args: attemptArgs,
 		});
+
 		if (result !== permissionsChanged) {
-			// Without `isCurrent`, assume that permissions change only during the first call, which is the one that may
-			// block.
+			// Without `isCurrent`, assume that the permissions can have changed only during the first attempt, because
+			// retries do not block.
 			const isRetry = attemptArgs !== args;
 			const isUpToDate = permissions.isCurrent === undefined ? isRetry : permissions.isCurrent(found);
 			if (isUpToDate) return result;
 		}
 
+		// The permissions may have changed. If a new lookup returns the same ones, the result is still valid.
 		const current = await permissions.permissionsOf(token);
 		if (result !== permissionsChanged && current.permissions === found.permissions) return result;
 		found = current;
 	}
 }
 
+/** Returned instead of a result when a blocking read is aborted because the token's permissions changed. */
 const permissionsChanged = Symbol("permissions changed");
 
 interface PendingRead {
@@ -88,7 +93,7 @@ interface PendingRead {
 }
 
 /**
- * Calls `call`. If it blocks and the token's permissions change in the meantime, aborts the wait and returns
+ * Runs a read. If the read blocks and the token's permissions change in the meantime, aborts it and returns
  * `permissionsChanged`.
  */
 function callUntilChanged(
@@ -97,11 +102,13 @@ function callUntilChanged(
 ): unknown {
 	const { minIndex = 0 } = args.at(-1) as Partial<ReadOptions>;
 	const whenChanged = permissions.whenChanged?.bind(permissions);
-	return minIndex === 0 || whenChanged === undefined
-		? call(args)
-		: waitUntilChanged(call, args, (onChange) => whenChanged(token, found, onChange));
+	if (minIndex === 0 || whenChanged === undefined) return call(args);
+	return waitUntilChanged(call, args, (onChange) => whenChanged(token, found, onChange));
 }
 
+/**
+ * Runs a blocking read with a signal that is aborted when the permissions change or the caller's own signal is aborted.
+ */
 async function waitUntilChanged(
 	call: (args: unknown[]) => unknown,
 	args: unknown[],
@@ -123,7 +130,8 @@ async function waitUntilChanged(
 	try {
 		return await call([...args.slice(0, -1), { ...options, signal: end }]);
 	} catch (error) {
-		if (hasChanged && errorCode(error) === "WAIT_ABORTED" && signal?.aborted !== true) return permissionsChanged;
+		const wasAbortedByChange = hasChanged && errorCode(error) === "WAIT_ABORTED" && signal?.aborted !== true;
+		if (wasAbortedByChange) return permissionsChanged;
 		throw error;
 	} finally {
 		unsubscribe();

@@ -4,11 +4,16 @@ import { filterReadable, mayReadCheck, mayReadInstance } from "./filter-results.
 import type { Requester } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
 
+/**
+ * The authorization rules for the health endpoints. None of them denies a request; they remove the checks and instances
+ * that the requester may not read.
+ */
 export const healthRules: FamilyRules<"health"> = {
 	node: { shows: filterChecks },
 	checks: { shows: filterChecks },
 	state: { shows: filterChecks },
 	service: { shows: filterInstances },
+	// The synchronous version of `service`. Its result is undefined if it is not available immediately.
 	serviceNow: {
 		shows: (requester, result, name, options) =>
 			result && unlessPending(filterInstances(requester, result, name, options)),

@@ -9,22 +9,28 @@ import { nodeRead, operatorRead, type Requester, serviceRead } from "./requester
 import type { FamilyRules } from "./rule.ts";
 import { cachedView, listView, type View } from "./views.ts";
 
+/**
+ * The authorization rules for the internal endpoints, which return overviews of the catalog, for example for the web
+ * UI.
+ */
 export const internalRules: FamilyRules<"internal"> = {
 	serviceDump: {
-		shows: (requester, result, { filter = "" }) =>
-			andThen(
+		shows: (requester, result, { filter = "" }) => {
+			const hidesMatchingInstance = () => {
+				if (filter === "") return true;
+				const matchesFilter = requester.deps.filters.instance(filter);
+				const mayRead = mayReadInstance(requester);
+				return inSlices(
+					someInSteps(allInstances(result.value), (each) => !mayRead(each) && matchesFilter(each)),
+					nodeClock,
+				);
+			};
+
+			return andThen(
 				cachedView(result.value, requester.permissions, () => readableServices(requester, result.value)),
-				(view) =>
-					withView(requester, result, view, () => {
-						if (filter === "") return true;
-						const matchesFilter = requester.deps.filters.instance(filter);
-						const mayRead = mayReadInstance(requester);
-						return inSlices(
-							someInSteps(allInstances(result.value), (each) => !mayRead(each) && matchesFilter(each)),
-							nodeClock,
-						);
-					}),
-			),
+				(view) => withView(requester, result, view, hidesMatchingInstance),
+			);
+		},
 	},
 
 	serviceChanges: {
@@ -55,19 +61,21 @@ export const internalRules: FamilyRules<"internal"> = {
 	},
 
 	nodeDump: {
-		shows: (requester, result, { filter = "" }) =>
-			andThen(
+		shows: (requester, result, { filter = "" }) => {
+			const hidesMatchingNode = () => {
+				if (filter === "") return true;
+				const matchesFilter = requester.deps.filters.nodeInfo(filter);
+				return inSlices(
+					someInSteps(result.value, (info) => readableInfo(requester, info).isPartial && matchesFilter(info)),
+					nodeClock,
+				);
+			};
+
+			return andThen(
 				cachedView(result.value, requester.permissions, () => readableNodes(requester, result.value)),
-				(view) =>
-					withView(requester, result, view, () => {
-						if (filter === "") return true;
-						const matchesFilter = requester.deps.filters.nodeInfo(filter);
-						return inSlices(
-							someInSteps(result.value, (info) => readableInfo(requester, info).isPartial && matchesFilter(info)),
-							nodeClock,
-						);
-					}),
-			),
+				(view) => withView(requester, result, view, hidesMatchingNode),
+			);
+		},
 	},
 
 	nodeInfo: {
@@ -84,12 +92,16 @@ export const internalRules: FamilyRules<"internal"> = {
 	catalogOverview: { needs: (requester) => requester.require(operatorRead) },
 };
 
-/** Recomputes the summaries from only those instances that the requester may read. */
+/**
+ * Recomputes the service summaries from only those instances that the requester may read, so that their counts do not
+ * reveal hidden instances.
+ */
 function readableSummaries(
 	requester: Requester,
 	summaries: readonly ServiceDigest[],
 ): MaybePromise<View<readonly ServiceDigest[]>> {
 	const changedMs = changeTimeLookup(summaries, ({ Name }) => Name);
+	// Recover the instances that each summary was computed from.
 	const services = summaries.flatMap((summary) => [serviceDigests.sourceOf(summary) ?? []]);
 
 	return andThen(readableServices(requester, services), ({ value, isPartial }) =>
@@ -102,7 +114,10 @@ function readableSummaries(
 	);
 }
 
-/** Returns a function that looks up the time of the last change by name, in the unfiltered summaries. */
+/**
+ * Returns a function that looks up, by name, when a service or node last changed. The recomputed summaries take this
+ * time from the original ones.
+ */
 function changeTimeLookup<Summary extends { readonly ChangedAt?: string }>(
 	summaries: readonly Summary[],
 	nameOf: (summary: Summary) => string,
@@ -114,6 +129,7 @@ function changeTimeLookup<Summary extends { readonly ChangedAt?: string }>(
 	};
 }
 
+/** Like `readableServiceSummaries`, for node summaries. */
 function readableNodeSummaries(
 	requester: Requester,
 	summaries: readonly BriefNodeSummary[],
@@ -131,6 +147,7 @@ function readableNodeSummaries(
 	);
 }
 
+/** A list of services, each represented by its instances. */
 type Services = readonly (readonly InstanceRecord[])[];
 
 function* allInstances(services: Services): Generator<InstanceRecord> {
@@ -147,6 +164,7 @@ function readableServices(requester: Requester, services: Services): MaybePromis
 
 	const visited = inSlices(
 		forEachInSteps(services, (service) => {
+			// Reserve the service's position now, so that the order is preserved even if its view is computed later.
 			const at = readable.push([]) - 1;
 			const stored = andThen(listView(service, requester.permissions, mayRead), (view) => {
 				readable[at] = view.value;
@@ -157,11 +175,11 @@ function readableServices(requester: Requester, services: Services): MaybePromis
 		nodeClock,
 	);
 
-	const result = () =>
+	const buildView = () =>
 		isPartial
 			? { value: Object.freeze(readable.filter(({ length }) => length > 0)), isPartial }
 			: { value: services, isPartial };
-	return andThen(visited, () => (pending.length === 0 ? result() : Promise.all(pending).then(result)));
+	return andThen(visited, () => (pending.length === 0 ? buildView() : Promise.all(pending).then(buildView)));
 }
 
 function readableNodes(
@@ -185,9 +203,13 @@ function readableNodes(
 	);
 }
 
-/** Placeholder for a node that the requester may not read. It is an object because only objects can be cached. */
+/**
+ * Placeholder for a node that the requester may not read. It is used instead of undefined so that every cached view
+ * holds an object.
+ */
 const hiddenNode = { services: [], checks: [] } as unknown as NodeInfoRecord;
 
+/** Caches the results of `readableInfo`, by node and then by permissions. */
 const infoViews = new WeakMap<NodeInfoRecord, WeakMap<Requester["permissions"], View<NodeInfoRecord>>>();
 
 /**

@@ -8,6 +8,7 @@ import { keyList, keyRead, keyWrite, operatorWrite, type Requester } from "./req
 import type { FamilyRules } from "./rule.ts";
 import { listView } from "./views.ts";
 
+/** The authorization rule for each KV endpoint. */
 export const kvRules: FamilyRules<"kv"> = {
 	write: { needs: (requester, write) => requireWrite(requester, write) },
 	get: { needs: (requester, key) => requester.require(keyRead, key) },
@@ -17,7 +18,8 @@ export const kvRules: FamilyRules<"kv"> = {
 			filterReadable(requester, result, (record: KvRecord) => requester.may(keyRead, record.key)),
 	},
 	keys: {
-		// Permissions apply to full key names, so the names are truncated only after filtering.
+		// Permissions apply to full key names. So list the keys without the separator, filter them, and only then truncate
+		// the names at the separator.
 		runs: async (requester, keys, prefix, separator, options) => {
 			requireList(requester, prefix);
 			const whole = await keys(prefix, "", options);
@@ -27,6 +29,7 @@ export const kvRules: FamilyRules<"kv"> = {
 		},
 	},
 	page: {
+		// The method applies `readable` before it cuts out a page, so that hidden keys do not count toward the page size.
 		runs: async (requester, page, query, options) => {
 			requireList(requester, query.prefix);
 			let isPartial = false;
@@ -45,6 +48,8 @@ export const kvRules: FamilyRules<"kv"> = {
 		},
 	},
 	change: {
+		// The keys that a change touches are known only once it has been planned, so the method checks the permissions
+		// itself.
 		runs: (requester, change, given, options) =>
 			change(given, {
 				...options,
@@ -64,10 +69,12 @@ function requireWrite(requester: Requester, write: KvWrite): void {
 	else requester.require(keyWrite, write.key);
 }
 
+/** Requires `key:list` on the prefix, but only if `acl.enable_key_list_policy` is set. */
 function requireList(requester: Requester, prefix: string): void {
 	if (requester.deps.keyListPolicy) requester.require(keyList, prefix);
 }
 
+/** Caches the results of `truncateNames`, by list and then by prefix length and separator. */
 const truncationCache = new WeakMap<readonly string[], BoundedMap<string, MaybePromise<readonly string[]>>>();
 /** Maximum number of prefix and separator combinations that are cached for one list. */
 const truncationsMax = 64;
@@ -91,6 +98,7 @@ function truncateAll(names: readonly string[], from: number, separator: string):
 		forEachInSteps(names, (key) => {
 			const at = key.indexOf(separator, from);
 			const name = at < 0 ? key : key.slice(0, at + separator.length);
+			// The names are sorted, so duplicates are adjacent.
 			if (found.at(-1) !== name) found.push(name);
 		}),
 		nodeClock,

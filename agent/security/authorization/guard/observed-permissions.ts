@@ -4,8 +4,10 @@ import { createPermissionsObserver, type UseLog } from "../../policy/index.ts";
 import type { FoundPermissions, ServerPermissions } from "./found-permissions.ts";
 
 /**
- * Records in `uses` what tokens are allowed to do only because of the default policy. With `countsOnly`, it records
- * denials and allows the requests anyway, and treats unknown tokens like the anonymous token.
+ * Wraps a source of permissions so that `uses` records every access that is allowed only because of the default policy.
+ *
+ * With `countsOnly`, accesses that would be denied are recorded too and then allowed, and unknown tokens are treated
+ * like the anonymous token.
  */
 export function observeServerPermissions(
 	source: ServerPermissions,
@@ -13,6 +15,7 @@ export function observeServerPermissions(
 	countsOnly = false,
 ): ServerPermissions {
 	const observe = createPermissionsObserver(uses, countsOnly);
+	// Maps each wrapped result back to the original, because `source` recognizes only its own results.
 	const originals = new WeakMap<FoundPermissions, FoundPermissions>();
 	const originalOf = (found: FoundPermissions) => originals.get(found) ?? found;
 

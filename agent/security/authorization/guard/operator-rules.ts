@@ -15,12 +15,12 @@ import type { FamilyRules } from "./rule.ts";
 
 const reads = { needs: (requester: Requester) => requester.require(operatorRead) };
 const writes = { needs: (requester: Requester) => requester.require(operatorWrite) };
-/** A snapshot contains every secret, and restoring one replaces all tokens. */
+/** Snapshots require `acl:write`, because a snapshot contains every secret, and restoring one replaces all tokens. */
 const everything = { needs: (requester: Requester) => requester.require(aclWrite) };
 
 /**
- * Returns whether the token belongs to a machine in a secure cluster and may read nodes. `disco status` must work with
- * such a token.
+ * Returns whether the token was issued to a machine when it joined a secure cluster, and may read nodes. Such tokens
+ * may see some operator data without `operator:read`, because `disco status` must work with them.
  */
 export function isMachineToken(requester: Requester): boolean {
 	const admissions = requester.deps.state.enrollment.admissions();
@@ -36,7 +36,7 @@ const readsServers = {
 	},
 };
 
-/** Removes the services that the requester may not read from the list of lost servers. */
+/** Each lost server lists the services that ran on it. Removes those that the requester may not read. */
 function withReadableServices(requester: Requester, health: AutopilotHealth): AutopilotHealth {
 	if (health.lostServers === undefined) return health;
 	const lostServers = health.lostServers.map((lost) => ({

@@ -9,12 +9,16 @@ import { aclWrite, queryRead, queryWrite, Requester, type RuleDependencies } fro
 import type { FamilyRules } from "./rule.ts";
 import { cachedView, type View } from "./views.ts";
 
+/** The authorization rule for each prepared query endpoint. */
 export const queryRules: FamilyRules<"query"> = {
 	create: {
 		needs: (requester, query) => {
 			requireName(requester, query);
-			// Otherwise, anyone could fill up the state. Consul requires no permission here.
-			if (!isNamed(query) && requester.accessorId === anonymousToken.accessorId && !requester.may(aclWrite, "")) {
+
+			// Unlike Consul, require a token for unnamed queries. No rule covers them, so anyone could otherwise fill the
+			// state with them.
+			const isAnonymous = requester.accessorId === anonymousToken.accessorId;
+			if (!isNamed(query) && isAnonymous && !requester.may(aclWrite, "")) {
 				throw new DiscoError(
 					"PERMISSION_DENIED",
 					"Permission denied: creating a prepared query without a name requires a token",
@@ -58,8 +62,8 @@ export const queryRules: FamilyRules<"query"> = {
 };
 
 /**
- * A query is protected by the rules for its name. A template without a name matches all names, and is protected by the
- * rules for the empty name.
+ * Returns whether the `query` rules of policies apply to this query. They match by name, so they cover named queries
+ * and all templates: a template without a name matches every name, and is covered by the rules for the empty name.
  */
 function isNamed({ name, template }: Omit<PreparedQueryContent, "id">): boolean {
 	return name !== "" || template.type !== "";
@@ -70,6 +74,7 @@ function mayRead(requester: Requester, { name }: PreparedQueryRecord): boolean {
 	return requester.may(queryRead, name) || requester.may(aclWrite, "");
 }
 
+/** Requires `query:write` for the query's name. Unnamed queries need no permission. */
 function requireName(requester: Requester, query: Omit<PreparedQueryContent, "id">): void {
 	if (isNamed(query)) requester.require(queryWrite, query.name);
 }
@@ -80,7 +85,10 @@ function requireStoredQuery(requester: Requester, id: string): void {
 	if (stored !== undefined) requireName(requester, stored);
 }
 
-/** Unnamed queries are listed only for requesters that may read all secrets. */
+/**
+ * Returns the queries that the requester may list. Unnamed queries are listed only for requesters with `acl:write`,
+ * because their IDs act as secrets.
+ */
 function readableQueries(requester: Requester, queries: Queries): View<Queries> {
 	const readable = queries
 		.filter((query) => (isNamed(query) ? mayRead(requester, query) : requester.may(aclWrite, "")))
@@ -92,26 +100,30 @@ function readableQueries(requester: Requester, queries: Queries): View<Queries> 
 type Queries = readonly PreparedQueryRecord[];
 type QueryResult = Result<PreparedQueryRecord | undefined>;
 
-/** An unnamed query is visible to anyone who knows its ID. */
+/**
+ * Fails if the requester may not read the query, and otherwise hides the query's token. An unnamed query is visible to
+ * anyone who knows its ID.
+ */
 function redactQuery(requester: Requester, result: QueryResult): QueryResult {
 	const { value } = result;
 	if (value === undefined) return result;
-	// `disco acl explain` reports the last permission check as the reason for a denial, so `query:read` is checked a
-	// second time.
+	// `mayRead` checks `query:read` and then `acl:write`. `disco acl explain` reports the last check as the reason for a
+	// denial, so `query:read`, which is the smaller permission, is checked once more.
 	if (isNamed(value) && !mayRead(requester, value) && !requester.may(queryRead, value.name)) {
 		throw new DiscoError("PERMISSION_DENIED", "Permission denied");
 	}
 	return { ...result, value: withoutToken(requester, value) };
 }
 
+/** Hides the token that is stored in a query, unless the requester has `acl:write`. */
 function withoutToken(requester: Requester, query: PreparedQueryRecord): PreparedQueryRecord {
 	return query.token === "" || requester.may(aclWrite, "") ? query : Object.freeze({ ...query, token: hiddenToken });
 }
 
 /**
- * Returns a function that selects the instances that a query execution may use, and another that reports whether any
- * were left out. If the query has its own token, that token is used instead of the requester's, which then does not
- * have to be known.
+ * Returns `readable`, which filters the instances that a query execution may return, and `hasHidden`, which reports
+ * whether it removed any. If the query has a stored token, that token's permissions apply, and the requester's token is
+ * not even looked up.
  */
 function readableInstances(
 	deps: RuleDependencies,

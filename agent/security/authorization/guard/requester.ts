@@ -5,13 +5,16 @@ import { type Permission, permissionDenied, type TokenPermissions } from "../../
 
 /** Facts that the rules need in addition to the request. */
 export interface RuleDependencies {
-	/** This server's state. Some permissions depend on it, for example on the node that a session belongs to. */
+	/** This server's state. Some rules need it, for example to find the node that a session belongs to. */
 	readonly state: StateStore;
 	/** Compiles the expressions of `?filter=`. */
 	readonly filters: ResultFilters;
 	/** Whether listing keys needs `key:list` on the prefix (`acl.enable_key_list_policy`). */
 	readonly keyListPolicy: boolean;
-	/** Returns the permissions of the requester's token. */
+	/**
+	 * Returns the permissions of the requester's token. In a dry run, it returns the permissions that are being tested
+	 * instead.
+	 */
 	readonly requesterPermissions: (secret: string) => MaybePromise<TokenPermissions>;
 	/** Returns the permissions of a token that is stored in the state, such as a prepared query's token. */
 	readonly permissionsOf: (secret: string) => MaybePromise<TokenPermissions>;

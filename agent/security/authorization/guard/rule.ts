@@ -3,15 +3,17 @@ import type { Endpoints } from "../../../endpoints/index.ts";
 import type { Requester, RuleDependencies } from "./requester.ts";
 
 /**
- * Describes how the guard authorizes a method.
+ * Describes how the guard, which wraps a server's endpoints, authorizes calls of one method.
  *
- * - `open`: the method needs no permission, for the given reason. The caller's token is not even looked up.
- * - `needs`: throws `PERMISSION_DENIED` if the requester may not call the method with these arguments.
- * - `shows`: returns the part of the result that the requester may read.
- * - `runs`: calls the method itself, because permissions affect the method's intermediate steps.
- * - `finds`: like `runs`, but also looks up the token itself, because a different token may apply.
+ * - `exemptBecause`: the method needs no permission, for the given reason. The caller's token is not even looked up.
+ * - `authorize`: runs before the method, and throws `PERMISSION_DENIED` if the requester may not call it with these
+ *   arguments.
+ * - `redact`: runs after the method, and returns the part of the result that the requester may read.
+ * - `wrap`: is called instead of the method and calls it, for methods whose intermediate steps depend on permissions.
+ * - `wrapWithLookup`: like `wrap`, but also looks up the permissions, because a token other than the caller's may
+ *   apply.
  *
- * Rules check permissions only through the requester's `permissions`, so that a dry run can record the checks.
+ * Rules must check permissions only through the requester's `permissions`, so that a dry run can record the checks.
  */
 export type Rule<Method> = Method extends (...args: infer Args extends readonly unknown[]) => infer Result
 	?
@@ -42,7 +44,7 @@ export type MethodName = {
 	[Family in keyof Endpoints]-?: `${Family}.${keyof Methods<Family> & string}`;
 }[keyof Endpoints];
 
-/** The rules of one family. A method without a rule is a compile error. */
+/** The rules for one family of endpoints, such as `kv`. A method without a rule is a compile error. */
 export type FamilyRules<Family extends keyof Endpoints> = {
 	readonly [Name in keyof Methods<Family>]: Rule<Methods<Family>[Name]>;
 };

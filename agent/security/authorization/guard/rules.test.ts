@@ -139,7 +139,7 @@ const methods = (Object.keys(rules) as (keyof Endpoints)[]).flatMap((family) =>
 );
 
 describe("each method", () => {
-	it.each(methods.filter(({ rule }) => !("open" in rule)))(
+	it.each(methods.filter(({ rule }) => !("exemptBecause" in rule)))(
 		"$family $name needs all that it asks for",
 		async ({ family, name }) => {
 			const asked = recorder();
@@ -170,7 +170,7 @@ describe("each method", () => {
 	);
 
 	it("that is open says why", () => {
-		const open = methods.flatMap(({ rule }) => ("open" in rule ? [rule.open] : []));
+		const open = methods.flatMap(({ rule }) => ("exemptBecause" in rule ? [rule.open] : []));
 		expect(open.every((reason) => typeof reason === "string" && reason.length > 10)).toBe(true);
 	});
 });

@@ -15,8 +15,7 @@ import { timelineRules } from "./timeline-rules.ts";
 import { txnRules } from "./txn-rules.ts";
 
 /**
- * The authorization rule for each method of a server's own endpoints. Enforcement, dry runs and tests all use this
- * table.
+ * The authorization rule for each method of a server's endpoints. Enforcement, dry runs and tests all use this table.
  */
 export const rules: Rules = {
 	catalog: catalogRules,

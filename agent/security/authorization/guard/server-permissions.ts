@@ -7,10 +7,10 @@ import { anonymousToken, type DefaultPolicy, PermissionsCache, type TokenPermiss
 import type { FoundPermissions, ServerPermissions } from "./found-permissions.ts";
 import { watchPermissions } from "./watch-permissions.ts";
 
-/** Maximum number of tokens with cached permissions, and of cached compiled policies. */
+/** Maximum size of each cache: the permissions of tokens, and the compiled policies. */
 const cachedMax = 4096;
 
-/** Names of the root ACLs before Consul 1.4. No token can have one of these as its secret. */
+/** Before Consul 1.4, these names referred to built-in root ACLs. As in Consul, they are rejected as token secrets. */
 const rootSecrets: ReadonlySet<string> = new Set(["allow", "deny", "manage"]);
 
 /** The permissions of a token that is not stored in this datacenter. */
@@ -21,7 +21,7 @@ export interface RemotePermissions extends TokenPermissions {
 
 /**
  * Creates a server's source of permissions. A token's permissions are compiled on first use, and again after any change
- * to a policy, role or token. `hash` must be the same function that the tables use.
+ * to a policy, role or token. `hash` must be the function that the ACL tables use to hash secrets.
  */
 export function createServerPermissions(deps: {
 	/** Returns the current tables. This is a function because restoring a snapshot replaces them. */
@@ -31,17 +31,18 @@ export function createServerPermissions(deps: {
 	readonly defaultPolicy: DefaultPolicy;
 	readonly clock: Clock;
 	/**
-	 * Finds tokens that are not in the tables. Fails with `ACL_NOT_FOUND`. Without this function, such tokens are
-	 * unknown.
+	 * Looks up a token that is not in the tables, normally by querying the primary datacenter. Fails with `ACL_NOT_FOUND`
+	 * if the token does not exist there either. If this function is absent, such tokens are treated as unknown.
 	 */
 	readonly elsewhere?: ((secret: string) => MaybePromise<RemotePermissions>) | undefined;
 }): ServerPermissions {
 	const { hash, clock, elsewhere } = deps;
 	const compiled = new PermissionsCache({ ...deps, countMax: cachedMax });
-	/** Permissions by the hash of the secret. They are valid for `tables` at `index`. */
+	/** Permissions, keyed by the hash of the secret. They are valid only while `tables` and `index` are current. */
 	const cache = new BoundedMap<string, FoundPermissions>({ entriesMax: cachedMax });
 	let tables = deps.tables();
 	let index = tables.index;
+	// Increases whenever the cache is cleared, so that `isCurrent` can recognize earlier results.
 	let generation = 0;
 
 	function clearCacheIfOutdated(): void {
@@ -57,8 +58,8 @@ export function createServerPermissions(deps: {
 	function compile(token: AclTokenRecord, secret: string): MaybePromise<FoundPermissions> {
 		const { accessorId, expiresMs = Number.POSITIVE_INFINITY } = token;
 		const permissions = inSlices(compiled.permissionsInSteps(tables.resolve(token)), clock);
-		// The token can change while large policies are being compiled, so look it up again. If it is unchanged, its
-		// policies are now cached.
+		// Large policies are compiled asynchronously, and the token can change in the meantime, so start the lookup again
+		// afterwards. If the token is unchanged, the second lookup finds its policies already compiled.
 		if (permissions instanceof Promise) return permissions.then(() => permissionsOf(secret));
 		return { accessorId, permissions, expiresMs, generation };
 	}
@@ -73,6 +74,8 @@ export function createServerPermissions(deps: {
 		return anonymousPermissions();
 	}
 
+	// Converts the result of a remote lookup. A result that arrives asynchronously is cached here, because
+	// `permissionsOf` caches only synchronous ones.
 	function adoptRemote(lookup: MaybePromise<RemotePermissions>, key: string): MaybePromise<FoundPermissions> {
 		const toFound = ({ accessorId, permissions, untilMs: expiresMs }: RemotePermissions) => {
 			return { accessorId, permissions, expiresMs, generation };
@@ -92,7 +95,10 @@ export function createServerPermissions(deps: {
 		);
 	}
 
-	/** The first leader creates the anonymous token. Until then, it has no policies. */
+	/**
+	 * Returns the permissions that anonymous requests have until the first leader has created the anonymous token: only
+	 * the default policy applies.
+	 */
 	function anonymousPermissions(): FoundPermissions {
 		return {
 			accessorId: anonymousToken.accessorId,

@@ -4,6 +4,9 @@ import { filterReadable, withView } from "./filter-results.ts";
 import { keyRead, type Requester, sessionRead, sessionWrite } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
 
+/**
+ * The authorization rule for each session endpoint. Session permissions are granted by the name of the session's node.
+ */
 export const sessionRules: FamilyRules<"session"> = {
 	create: { needs: (requester, { node }) => requester.require(sessionWrite, node) },
 	destroy: { needs: requireSession },
@@ -27,6 +30,7 @@ export const sessionRules: FamilyRules<"session"> = {
 	nodeChecksOf: { open: "it only reads a session that the caller already has" },
 };
 
+/** Removes the locked keys that the requester may not read. */
 function withReadableKeys(requester: Requester, session: SessionLocks): SessionLocks {
 	const keys = session.keys.filter((key) => requester.may(keyRead, key));
 	return keys.length === session.keys.length ? session : { ...session, keys };

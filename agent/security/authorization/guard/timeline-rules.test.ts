@@ -32,7 +32,7 @@ test("the timeline has only changes of objects that the token may read, and says
 	const by = new Requester({ accessorId: "", permissions }, true, { state: store } as RuleDependencies);
 	const { changes } = timelineRules;
 
-	if (!("runs" in changes)) throw new Error("the rule calls the method");
+	if (!("wrap" in changes)) throw new Error("the rule calls the method");
 	const ask = async (question: Partial<TimelineQuery>) => {
 		const timeline: typeof endpoints.timeline.changes = (...asked) => endpoints.timeline.changes(...asked);
 		const { value, filteredByAcls } = await changes.runs(by, timeline, { limit: 100, ...question }, read);

@@ -3,10 +3,14 @@ import { withView } from "./filter-results.ts";
 import { keyRead, nodeRead, type Requester, serviceRead, sessionRead } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
 
+/**
+ * The authorization rule for the timeline of recent changes. It removes the changes that the requester may not read.
+ */
 export const timelineRules: FamilyRules<"timeline"> = {
 	changes: {
 		runs: async (requester, changes, query, options) => {
-			// A service's changes include those of its nodes, which would reveal where the service runs.
+			// A query for one service also returns changes to the nodes that it runs on. If the requester may not read the
+			// service, hide those too, because they would reveal where it runs.
 			const mayLocate = query.service === undefined || requester.may(serviceRead, query.service);
 			let isPartial = !mayLocate;
 			const isReadable = (change: ChangeRecord) => {
@@ -31,7 +35,7 @@ function mayRead(requester: Requester, { kind, node = "", serviceName, key = "" 
 			return true;
 		case "key":
 		case "lock":
-			// For a change to many keys, this checks the permission for their prefix.
+			// A change to a whole tree is recorded as `PREFIX*`, so check the permission for the prefix.
 			return requester.may(keyRead, key.replace(/\*$/, ""));
 		case "session":
 			return requester.may(sessionRead, node);

@@ -14,9 +14,15 @@ import {
 } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
 
+/**
+ * The authorization rule for transactions. Each operation is checked separately, and results that the requester may not
+ * read are removed.
+ */
 export const txnRules: FamilyRules<"txn"> = {
 	run: {
 		runs: async (requester, run, operations, options) => {
+			// Pass the denials to the transaction instead of throwing, so that it reports them together with its other
+			// errors.
 			const denied = new Map<number, string>();
 			for (const [position, operation] of operations.entries()) {
 				const error = findDenial(requester, operation);
@@ -24,14 +30,16 @@ export const txnRules: FamilyRules<"txn"> = {
 			}
 
 			const result = await run(operations, { ...options, denied });
-			const results = result.results.filter((result) => mayRead(requester, result));
+			const results = result.results.filter((each) => mayRead(requester, each));
 			if (results.length === result.results.length) return result;
-			return { ...result, results, ...(requester.hasToken ? { filteredByAcls: true } : {}) };
+
+			// Anonymous requests are not told that results were removed.
+			return requester.hasToken ? { ...result, results, filteredByAcls: true } : { ...result, results };
 		},
 	},
 };
 
-/** Returns the permission error for an operation, if any. A transaction reports the errors of all its operations. */
+/** Returns the error message if the requester may not perform the operation, and undefined otherwise. */
 function findDenial(requester: Requester, operation: TxnOperation): string | undefined {
 	try {
 		requireOperation(requester, operation);
@@ -41,7 +49,10 @@ function findDenial(requester: Requester, operation: TxnOperation): string | und
 	}
 }
 
-/** Reads need no permission here, because unreadable results are filtered out afterwards. */
+/**
+ * Fails if the requester may not perform the operation. Reads need no permission here, because unreadable results are
+ * filtered out afterwards.
+ */
 function requireOperation(requester: Requester, operation: TxnOperation): void {
 	const { verb } = operation;
 	switch (operation.kind) {
@@ -66,7 +77,10 @@ function requireOperation(requester: Requester, operation: TxnOperation): void {
 	}
 }
 
-/** `check-not-exists` and unknown verbs require write permission, as observed in Consul. */
+/**
+ * Returns the permission that a KV verb needs. As observed in Consul, `check-not-exists` and unknown verbs require
+ * write permission.
+ */
 function kvPermission(verb: string): Permission {
 	return verb === "check-index" || verb === "check-session" ? keyRead : keyWrite;
 }
@@ -74,11 +88,13 @@ function kvPermission(verb: string): Permission {
 type OperationOf<Kind extends TxnOperation["kind"]> = Extract<TxnOperation, { readonly kind: Kind }>;
 
 /**
- * Requires write permission for the named service. Unlike Consul, it also requires it for the service that currently
- * has this ID, as `/v1/catalog/register` and `deregister` do.
+ * Requires write permission for the service that the operation names. Unlike Consul, it also requires write permission
+ * for the service that currently has this ID, because the operation overwrites or deletes that service.
+ * `/v1/catalog/register` and `deregister` do the same.
  */
 function requireService(requester: Requester, { verb, node, service: { id, service } }: OperationOf<"service">): void {
 	requester.require(serviceWrite, service);
+	// As in `deregister`, write permission on the node allows deleting any of its services.
 	if (verb.startsWith("delete") && requester.may(nodeWrite, node)) return;
 
 	const existing = findServiceName(requester, node, id === "" ? service : id);
@@ -86,8 +102,10 @@ function requireService(requester: Requester, { verb, node, service: { id, servi
 }
 
 /**
- * Like `requireService`, but for the service that a check belongs to. A node check requires write permission for the
- * node instead.
+ * Requires write permission for the service that the operation names as the check's owner, or for the node if it is a
+ * node check. The caller chooses that name freely, so unless it may write the whole node, it also needs write
+ * permission for the service of any check that is overwritten, and for the service that really has the given service
+ * ID.
  */
 function requireCheck(requester: Requester, { node, check }: OperationOf<"check">): void {
 	if (check.serviceId === "") requester.require(nodeWrite, node);

@@ -7,21 +7,22 @@ import type { Authorizer } from "../../policy/index.ts";
 export interface View<Value> {
 	readonly value: Value;
 	/**
-	 * Whether anything was removed. If not, `value` is the original object, so that everything derived from it is shared.
+	 * Whether anything was removed. If not, `value` is the original object, so that caches keyed by that object (such as
+	 * its serialized form) still apply.
 	 */
 	readonly isPartial: boolean;
 }
 
 /**
- * Keyed by permissions first, because there are far fewer of them than values, and every weak map slows garbage
- * collection.
+ * Caches views by permissions and then by value. Each outer key needs a weak map of its own, and every weak map slows
+ * garbage collection, so the outer keys are the permissions, of which there are far fewer.
  */
 const views = new WeakMap<Authorizer, WeakMap<object, MaybePromise<View<unknown>>>>();
 
 /**
- * Returns the part of a value that these permissions may read. `make` is called once for all tokens with the same
- * permissions, and its result is cached for as long as the state holds the value. Every call for the same value must
- * therefore pass an equivalent `make`.
+ * Returns the part of a value that these permissions may read. `computeView` is called once for all tokens with the
+ * same permissions, and its result is cached for as long as the state holds the value. Every call for the same value
+ * must therefore pass an equivalent `computeView`.
  */
 export function cachedView<Value extends object>(
 	whole: Value,
@@ -40,6 +41,8 @@ export function cachedView<Value extends object>(
 
 	const created = make();
 	byValue.set(whole, created);
+	// Once the promise settles, replace it with its value, so that later calls return synchronously. Do not cache
+	// failures.
 	if (created instanceof Promise) {
 		const stored = byValue;
 		created.then(

@@ -5,12 +5,16 @@ import { DiscoError } from "../../../../lib/errors.ts";
 import { type AclTables, WatchSet } from "../../../state/index.ts";
 import type { FoundPermissions, ServerPermissions } from "./found-permissions.ts";
 
+/** A blocking request that must be notified when its token's permissions change. */
 interface Waiter {
 	/** Ends the wait if the token's current permissions differ from those that the request started with. */
 	readonly compare: (current: FoundPermissions | undefined) => void;
 }
 
-/** Implements `ServerPermissions.whenChanged`. It watches the ACL tables only while requests are waiting. */
+/**
+ * Returns a function that calls back once when a token's permissions change or the token expires
+ * (`ServerPermissions.whenChanged`). It watches the ACL tables only while requests are waiting.
+ */
 export function watchPermissions(deps: {
 	readonly tables: () => AclTables;
 	readonly permissionsOf: ServerPermissions["permissionsOf"];
@@ -27,6 +31,7 @@ export function watchPermissions(deps: {
 
 		const watchSet = new WatchSet();
 		const { policies, roles, tokens } = tables();
+		// The result is not used: any read subscribes `watchSet` to changes in the table.
 		for (const table of [policies, roles, tokens]) table.get("", watchSet);
 
 		watchSet.wait(() => {
@@ -36,6 +41,7 @@ export function watchPermissions(deps: {
 		});
 	}
 
+	// Looks up the token of each waiting request again, and lets the request compare the permissions.
 	function* notify(): Steps<void> {
 		for (const [secret, requests] of [...waiting]) {
 			const current = currentPermissions(secret);
@@ -77,6 +83,7 @@ export function watchPermissions(deps: {
 			if (requests.size === 0 && waiting.get(secret) === requests) waiting.delete(secret);
 		};
 
+		// Schedules another lookup for when the permissions expire, because expiry does not change the tables.
 		const recheckAt = (timeMs: number) => {
 			timer?.cancel();
 			if (timeMs === Number.POSITIVE_INFINITY) return;
@@ -90,6 +97,7 @@ export function watchPermissions(deps: {
 	};
 }
 
+/** Turns a failed token lookup into undefined, and rethrows unexpected errors. */
 function noPermissions(error: unknown): undefined {
 	if (error instanceof DiscoError) return undefined;
 	throw error;

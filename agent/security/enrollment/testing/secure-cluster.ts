@@ -22,7 +22,7 @@ export const testNodeId = (number: number) => `00000000-0000-4000-8000-${String(
 export const privateKeyPem = (key: ReturnType<typeof createAgentKey>) =>
 	key.export({ type: "pkcs8", format: "pem" }).toString();
 
-/** Starts the leader of a cluster that has a CA. The leader's own agent is number 1. */
+/** Starts the leader of an in-memory secure cluster for tests, and admits its own agent as number 1. */
 export async function startCluster(
 	pool: Partial<ServerPool> = {},
 	leadership?: Leadership,
@@ -83,7 +83,10 @@ export function createKeyProof(key: string): Pick<BoundJoinRequest, "publicKey" 
 
 export type Agent = Awaited<ReturnType<typeof join>>;
 
-/** Adds a simulated agent. Each call of its `sync` method does one round of what a real agent does. */
+/**
+ * Admits a simulated agent. Each call of its `sync` method reports to the leader once and renews the certificate if
+ * necessary, as a real agent does in a loop.
+ */
 export async function join(
 	enrollment: EnrollmentEndpoints,
 	clock: FakeClock,

@@ -3,7 +3,10 @@ import { namedResources, type Policy, parsePolicy, type Resource, ruleText, whol
 
 // Random policies and requests for tests.
 
-/** Uses few letters, so that names are often prefixes of each other, plus some characters that HCL has to escape. */
+/**
+ * A random name. It uses few letters, so that names are often prefixes of each other, and sometimes characters that HCL
+ * has to escape.
+ */
 const name = fc.oneof(
 	{
 		weight: 12,

@@ -17,18 +17,24 @@ import { type CopiedIndexes, changeBatches, diffRecords, renamedHolders } from "
 
 type Kind = "policies" | "roles" | "tokens";
 
-/** Maximum time that a blocking query waits for the next change. */
+/** Maximum time that a blocking query on the primary datacenter waits for the next change. */
 const waitMs = 300_000;
 /** Pause after each round, so that changes are replicated in batches. */
 const pauseMs = 1_000;
+/** After consecutive failures, the pause grows up to this limit. */
 const pauseMsMax = 10_000;
+/** Options for writes to this datacenter. The leader makes them itself, so they need no token. */
 const local = { datacenter: "", token: "" };
 
-/** Replicates policies, roles and tokens from the primary datacenter while this server is the leader. */
+/** A running ACL replication. */
 export interface Replication {
 	status(): AclReplicationStatus;
 }
 
+/**
+ * Replicates policies, roles and (if enabled) tokens from the primary datacenter while this server is the leader.
+ * Without `leadership`, the server is standalone and always counts as the leader.
+ */
 export function startReplication(
 	family: AclFamily,
 	primary: PrimaryDatacenter,
@@ -53,7 +59,8 @@ export function startReplication(
 				const read: ReadOptions = { ...options, consistency: "stale", minIndex: index, maxWaitMs: waitMs };
 				const copied = await copies[kind](family, primary.endpoints(), read, indexes);
 				indexes = copied.indexes;
-				// After a restore in the primary datacenter, its index may be lower than before.
+				// Restoring a snapshot in the primary datacenter can lower its index. Start over at 0 in that case, so that the
+				// next query does not block.
 				index = copied.index < index ? 0 : copied.index;
 
 				failures = 0;
@@ -66,8 +73,8 @@ export function startReplication(
 				failures++;
 
 				const lastError = `failed to replicate ACL ${kind} from ${primary.name}: ${errorMessage(error)}`;
-				// Do not log the first failure, because the primary datacenter is discovered only shortly after startup. Do not
-				// repeat a message either, because an outage may last for days.
+				// Do not log the first failure, which is normal at startup, before the primary datacenter has been discovered.
+				// Do not log the same message twice in a row either, because an outage may last for days.
 				if (failures > 1 && lastError !== logged) {
 					logger.warn(lastError);
 					logged = lastError;
@@ -79,6 +86,7 @@ export function startReplication(
 		}
 	}
 
+	// Stops any running loops, and starts new ones if this server is the leader.
 	function begin(): void {
 		cancellation?.abort();
 		cancellation = new AbortController();
@@ -91,6 +99,7 @@ export function startReplication(
 	return { status: () => status };
 }
 
+/** The status field that holds the last replicated index for each kind of record. */
 const indexFields = {
 	policies: "replicatedIndex",
 	roles: "replicatedRoleIndex",
@@ -112,7 +121,11 @@ function idleStatus({ name, copiesTokens }: PrimaryDatacenter): AclReplicationSt
 	};
 }
 
-/** Replicates what has changed. Returns the index of the list that was read, and the modify indexes of its records. */
+/**
+ * Runs one round of replication: reads one kind of record from the primary datacenter, and writes the differences here.
+ * Returns the index of the list that was read, and the modify index of each record, which the next round uses to skip
+ * unchanged records.
+ */
 type Copy = (
 	family: AclFamily,
 	from: AclEndpoints,
@@ -128,13 +141,13 @@ const copies: Readonly<Record<Kind, Copy>> = {
 		const { index, value } = await from.policies(read);
 		const known = family.tables().policies;
 
-		// Consul's policy lists omit the rules, so changed policies are read one by one.
+		// Consul omits the rules when it lists policies, so fetch each changed policy separately.
 		const complete: AclPolicyRecord[] = [];
 		for (const policy of value) {
 			const isCopied = copied.get(policy.id) === policy.modifyIndex && known.get(policy.id).value !== undefined;
 			const isComplete = policy.rules !== "" || isCopied;
 			const found = isComplete ? policy : (await from.policy({ id: policy.id }, { ...read, minIndex: 0 })).value;
-			// The two reads saw different states. The policy must not be written without its rules.
+			// The policy was deleted after it was listed. Fail this round instead of storing the policy without its rules.
 			if (found === undefined)
 				throw new DiscoError("ACL_CHANGED", `policy ${policy.name} changed while it was being replicated`);
 			complete.push(found);
@@ -147,6 +160,7 @@ const copies: Readonly<Record<Kind, Copy>> = {
 			family.clock,
 		);
 
+		// Also delete local policies whose name now belongs to a different policy, because names must be unique.
 		const outdated = [...deleted, ...renamedHolders(existing, changed)];
 		await write(family, outdated, ({ id }) => ({ kind: "policy-delete", id }));
 		await write(family, changed, (policy) => ({ kind: "policy-set", policy }));
@@ -162,6 +176,7 @@ const copies: Readonly<Record<Kind, Copy>> = {
 			family.clock,
 		);
 
+		// Also delete local roles whose name now belongs to a different role, because names must be unique.
 		const outdated = [...deleted, ...renamedHolders(existing, changed)];
 		await write(family, outdated, ({ id }) => ({ kind: "role-delete", id }));
 		await write(family, changed, (role) => ({ kind: "role-set", role }));
@@ -171,9 +186,12 @@ const copies: Readonly<Record<Kind, Copy>> = {
 	async tokens(family, from, read, copied) {
 		const result: Result<readonly AclToken[]> = await from.tokens({ includeLocal: false, includeGlobal: true }, read);
 		const { tokens } = family.tables();
-		const known = tokens.list().value.filter(({ local: isLocal }) => !isLocal);
+		const globalTokens = tokens.list().value.filter(({ local: isLocal }) => !isLocal);
 		const compared = { idOf: accessorIdOf, recordOf, copied };
-		const { changed, deleted, indexes } = await inSlices(diffRecords(known, result.value, compared), family.clock);
+		const { changed, deleted, indexes } = await inSlices(
+			diffRecords(globalTokens, result.value, compared),
+			family.clock,
+		);
 
 		await write(family, deleted, ({ accessorId }) => ({ kind: "token-delete", accessorId }));
 		await write(family, changed, (token) => {
@@ -185,8 +203,8 @@ const copies: Readonly<Record<Kind, Copy>> = {
 };
 
 /**
- * Converts a token to its stored form. Fails if its secret is hidden, because such a copy would lock out the token's
- * owner.
+ * Converts a token to its stored form. Fails if the primary datacenter has hidden the secret, because the token's owner
+ * could not use a copy that lacks it.
  */
 function recordOf(token: AclToken): AclTokenRecord {
 	if (token.secretId === "<hidden>") {
@@ -199,7 +217,10 @@ function recordOf(token: AclToken): AclTokenRecord {
 	return { ...token, policies: linkIds(token.policies), roles: linkIds(token.roles) };
 }
 
-/** Writes one change for each record. Callers delete first, so that a name is free before another record takes it. */
+/**
+ * Writes one change for each record, in batches. Callers write deletions before updates, so that a name is free by the
+ * time another record takes it.
+ */
 async function write<Item>(
 	{ change }: AclFamily,
 	records: readonly Item[],

@@ -4,11 +4,14 @@ import type { AclPolicyInput, AclRoleInput, AclTokenInput } from "../../../../en
 import type { ServerPool } from "../../../../endpoints/server-pool.ts";
 import type { AclSettings } from "../index.ts";
 
+/** The secret of the management token that test servers start with. */
 export const initialManagement = "11111111-1111-1111-1111-111111111111";
+/** A well-formed ID that no record has. */
 export const unknownId = "9c1bb9d7-29b4-4cf1-92f4-5b2eb1d0a1b5";
 
 const noIdentities = { serviceIdentities: [], nodeIdentities: [], templatedPolicies: [] };
 
+/** Returns the input for creating a policy. `role` and `token` do the same for roles and tokens. */
 export function policy(name: string, fields: Partial<AclPolicyInput> = {}): AclPolicyInput {
 	return { id: "", name, description: "", rules: "", datacenters: [], ...fields };
 }
@@ -30,7 +33,10 @@ const emptyPool: ServerPool = {
 	transferLeadership: async () => undefined,
 };
 
-/** Returns ACL settings for tests. Their reset file never allows another bootstrap. */
+/**
+ * Returns ACL settings for tests. The bootstrap reset file always reads as absent, so ACLs can be bootstrapped only
+ * once.
+ */
 export function aclTestSettings(settings: Partial<AclSettings> = {}): AclSettings {
 	return {
 		defaultPolicy: "deny",
@@ -68,7 +74,7 @@ export async function startAclServer(
 	return {
 		...server,
 		acl: server.endpoints.acl,
-		/** Writes the file that allows another bootstrap. */
+		/** Simulates writing `index` to the bootstrap reset file, which allows ACLs to be bootstrapped again. */
 		allowBootstrap(index: number) {
 			resetIndex = index;
 		},

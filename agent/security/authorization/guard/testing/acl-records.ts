@@ -5,7 +5,7 @@ export function newAclTables() {
 	return new StateStore({ wakeSlices: (slice) => slice(), hashSecret: (secret) => `#${secret}` }).acl;
 }
 
-/** Returns a token whose secret is `secret-ID`. */
+/** Returns a token whose secret is `secret-` followed by its accessor ID. */
 export function token(accessorId: string, fields: Partial<AclTokenContent> = {}): AclTokenContent {
 	return {
 		accessorId,

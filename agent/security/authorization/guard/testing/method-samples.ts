@@ -5,7 +5,7 @@ import { checkContent, queryService, registration, serviceContent } from "../../
 type Methods<Family extends keyof Endpoints> = Required<NonNullable<Endpoints[Family]>>;
 type Arguments<Method> = Method extends (...args: infer Parameters) => unknown ? Parameters : never;
 
-/** Sample arguments for each method, or the reason why the method is not called. */
+/** Sample arguments for each method. A string instead of arguments gives the reason why tests skip the method. */
 type Samples = {
 	readonly [Family in Exclude<keyof Endpoints, "acl">]-?: {
 		readonly [Name in keyof Methods<Family>]: Arguments<Methods<Family>[Name]> | string;
@@ -24,11 +24,15 @@ const bytes = (text: string) => new TextEncoder().encode(text);
 const template = { type: "", regexp: "", removeEmptyTags: false };
 export const query = { name: "shop", session: "", token: "", template, service: queryService("web"), dnsTtl: "" };
 
+/** Yields an invalid snapshot archive, so that a restore that is allowed still changes nothing. */
 async function* archive() {
 	yield bytes("no archive");
 }
 
-/** Returns a sample call for each method. A missing method is a compile error. */
+/**
+ * Returns sample arguments for each endpoint method, with which tests check the authorization rules. A missing method
+ * is a compile error.
+ */
 export function methodSamples(ids: SampleIds): Samples {
 	const needsNothing = "it needs no permission";
 	return {
