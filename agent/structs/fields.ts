@@ -14,7 +14,11 @@ export type SelectorType =
 export type Selectors = Readonly<Record<string, SelectorType>>;
 
 /**
- * Describes how one type of value is encoded: in HTTP responses, in messages between agents, and for gRPC subscribers.
+ * Describes how one type of value is encoded in each format: JSON for HTTP responses, msgpack for messages between
+ * agents, and protobuf for gRPC subscribers.
+ *
+ * A record type has a field table, which assigns an API name and a form to each of its properties, for example
+ * `{ port: field("Port", integer) }`. All encoders and decoders of the record are derived from that table.
  */
 export interface Form<Value> {
 	/** Returns the value as it appears in JSON responses. */
@@ -37,7 +41,10 @@ interface FieldOptions<Value> {
 	omits?(value: Value): boolean;
 	/** JSON responses show this in place of an absent value, instead of omitting the field. */
 	readonly absentAs?: Value;
-	/** Whether only newer versions of Consul have the field. If so, messages between agents omit it when it is empty. */
+	/**
+	 * Whether the field was added after Consul 1.14. Messages between agents put such a field last, and omit it when it
+	 * is empty. Filters cannot select it.
+	 */
 	readonly isNewer?: boolean;
 }
 
@@ -46,6 +53,10 @@ export interface Field<Value> extends FieldOptions<Value> {
 	/** The name in the API and in all messages. */
 	readonly name: string;
 	readonly form: Form<Value>;
+	/**
+	 * How the record stores the field: always (`required`), only if it is not empty (`optional`), or never (`unused`).
+	 * Unused fields exist only because Consul's structs have them.
+	 */
 	readonly kind: "required" | "optional" | "unused";
 }
 
@@ -71,6 +82,7 @@ interface UnusedField extends Field<unknown> {
 	readonly kind: "unused";
 }
 
+/** Declares a field that every record has. */
 export function field<Value, const Name extends string>(
 	name: Name,
 	form: Form<Value>,
@@ -79,16 +91,18 @@ export function field<Value, const Name extends string>(
 	return { name, form, kind: "required", ...options };
 }
 
+/** Declares a field that is absent from the record if its value is empty. */
 export function optional<Value, const Name extends string>(
 	name: Name,
 	form: Form<Value>,
 	options: FieldOptions<Value> = {},
 ): OptionalField<NonNullable<Value>> & Named<Name> {
-	// The codec of an optional field reads null as absent (see `recordMsgpack`).
+	// The cast is safe because the codec of an optional field reads null as absent (see `recordMsgpack`).
 	return { name, form, kind: "optional", ...options } as Field<unknown> as OptionalField<NonNullable<Value>> &
 		Named<Name>;
 }
 
+/** Declares a field that Consul's struct has, but that disco's record does not store. */
 export function unused<Value>(name: string, form: Form<Value>, options: FieldOptions<Value> = {}): UnusedField {
 	return { name, form, kind: "unused", ...options } as Field<unknown> as UnusedField;
 }
@@ -102,7 +116,10 @@ export type FieldsOf<Item> = {
 
 export type Fields = Readonly<Record<string, Field<unknown>>>;
 
-/** Type-checks the field table of a record and returns it. The table may also contain unused fields. */
+/**
+ * Returns a function that type-checks the field table of `Item` and returns it unchanged. The table may also contain
+ * unused fields. Two calls are needed so that the caller can specify `Item` while the table's type is inferred.
+ */
 export function defineFields<Item>() {
 	return <Table extends Fields>(
 		fields: Table & FieldsOf<Item> & { readonly [Name in Exclude<keyof Table, keyof Item>]: UnusedField },
@@ -115,8 +132,8 @@ type ResponseFieldNames<Table extends Fields> = {
 }[keyof Table];
 
 /**
- * Returns the table unchanged. Fails to compile if the client's type for this response (`lib/api`) has different
- * fields.
+ * Returns a function that returns a field table unchanged. The call fails to compile unless the table has the same
+ * field names as `Response`, the type that clients use for this response (`lib/api`).
  */
 export function matchApiType<Response>() {
 	return <Table extends Fields>(
@@ -142,7 +159,7 @@ export function plainForm<Value extends Encodable>(
 	return { json: (value) => value, text: encodeJson, msgpack, ...extras };
 }
 
-/** Returns a form that produces its text by encoding the result of `json`. */
+/** Returns a form whose values must be converted for JSON responses. `json` does the conversion. */
 export function shapedForm<Value>(
 	json: (value: Value) => Encodable,
 	extras: Pick<Form<Value>, "decode" | "msgpack">,

@@ -9,6 +9,8 @@ import { recordMsgpack } from "./msgpack.ts";
 import { recordProtobuf } from "./protobuf.ts";
 import { recordSelectors } from "./selectors.ts";
 
+// The forms of common types. A form describes how a value is encoded in JSON, msgpack and protobuf.
+
 export const text = plainForm(string, { decode: decoders.text, protobuf: { type: "string" }, selector: "string" });
 export const integer = plainForm(i64, { decode: decoders.integer, protobuf: { type: "int32" }, selector: "int" });
 export const boolean = plainForm(bool, { decode: decoders.boolean, protobuf: { type: "bool" }, selector: "bool" });
@@ -23,7 +25,7 @@ export const texts: Form<readonly string[] | null> = {
 	selector: { list: "string" },
 };
 
-/** Like `texts`, but responses show null. */
+/** Like `texts`, but responses show a null list as null instead of as an empty list. */
 export const textsOrNull: Form<readonly string[] | null> = { ...texts, json: (value) => value, text: encodeJson };
 
 export const textMap: Form<StringMap | null> = mapForm(text);

@@ -1,7 +1,7 @@
 import { compareUtf8 } from "../../lib/json/index.ts";
 import { type Codec, type Value, type ValueShape, valueReader, writeValue } from "../../lib/msgpack/index.ts";
 
-/** Bytes become text, because JSON has no bytes, and big integers become numbers. */
+/** Converts msgpack values into values that JSON can represent: bytes become text, and big integers become numbers. */
 const jsonShape: ValueShape = {
 	scalar(value) {
 		if (value instanceof Uint8Array) return Buffer.from(value.buffer, value.byteOffset, value.length).toString("utf8");

@@ -1,7 +1,7 @@
 /**
- * Each record has one table that lists, for every field, its internal name, its API name, its form, and when it is
- * omitted. JSON responses, messages between agents (msgpack) and messages for subscribers (protobuf) are all derived
- * from that table.
+ * Defines how records are encoded. Each record type has one field table. For every field, the table lists its internal
+ * name, its API name, its form (how values of its type are encoded), and when it is omitted. JSON responses, messages
+ * between agents (msgpack) and messages for gRPC subscribers (protobuf) are all derived from that table.
  */
 export {
 	authMethodInput,

@@ -29,6 +29,7 @@ export const healthEntryJson: RecordJson<InstanceRecord> = {
 		`{"Node":${nodeJson.text(node)},"Service":${serviceJson.text(service)},"Checks":[${checks.map(checkJson.text).join()}]}`,
 };
 
+/** Exposes the fields of a health entry as getters, so that a filter computes only the fields that it reads. */
 class HealthEntryView {
 	readonly #instance: InstanceRecord;
 
@@ -91,7 +92,10 @@ export const catalogServiceSelectors = {
 	...recordSelectors(listedServiceFields),
 };
 
-/** The fields of the service, plus those of the node under different names. */
+/**
+ * A catalog entry as it is sent between agents: the fields of the service, plus those of the node under different
+ * names.
+ */
 interface ListedMessage extends ServiceMessage {
 	/** The name of the node. */
 	readonly node: string;
@@ -113,7 +117,10 @@ const message = recordMsgpack<ListedMessage>({
 	sidecar: { ...sidecarField, name: "ServiceSidecarService" },
 });
 
-/** The message has neither the checks nor the indexes of the node. */
+/**
+ * Encodes a catalog entry for messages between agents. The message carries no checks and no node indexes, so a decoded
+ * record has an empty list of checks, and its node's indexes are 0.
+ */
 export const catalogServiceMsgpack: Codec<InstanceRecord> = {
 	zero: toInstanceRecord(message.zero),
 	write: (writer, { node, service }) =>
@@ -140,8 +147,8 @@ function toInstanceRecord(given: ListedMessage): InstanceRecord {
 }
 
 /**
- * Returns an instance as Consul's filter for the service list sees it: all node fields except the name are empty
- * (observed in Consul).
+ * Returns an instance as the `?filter=` of the service list sees it in Consul, where all node fields except the name
+ * are empty.
  */
 export function listedServiceShape(instance: InstanceRecord): Struct {
 	return { ...catalogServiceJson.shape(instance), ...emptyNodeFields };

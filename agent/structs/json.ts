@@ -26,14 +26,15 @@ interface Part<Item> {
 	readonly recordOf: (item: Item) => unknown;
 }
 
+/** A field of a response, with its name already encoded as JSON. */
 interface Column {
 	readonly property: string;
 	readonly name: string;
 	/** The encoded name, followed by a colon. */
 	readonly prefix: string;
 	/**
-	 * `prefix` with a leading comma. It is built with `join`, because V8 would store a concatenation as a tree of its
-	 * parts.
+	 * `prefix` with a leading comma. It is built with `join`, which yields a flat string. V8 would store a concatenation
+	 * as a tree of its parts, which is slower to copy into each response.
 	 */
 	readonly nextPrefix: string;
 	/** `nextPrefix` followed by the encoded empty string. It is cached because many fields are empty. */
@@ -89,7 +90,7 @@ export function joinedJson<Item>(
 	};
 }
 
-/** Returns the text of a field that follows another one. */
+/** Encodes a field that is not the first of its object, including the comma before it. */
 function nextText(column: Column, value: unknown): string {
 	if (value !== "") return column.nextPrefix + column.form.text(value);
 	column.nextEmpty ??= [column.nextPrefix, column.form.text(value)].join("");
@@ -127,6 +128,7 @@ function responseValue(record: Readonly<Record<string, unknown>>, { property, om
 	return omits?.(value) === true ? undefined : value;
 }
 
+/** Returns a column for each field that can appear in a response. An unused field appears only if it has `absentAs`. */
 function buildColumns(fields: Fields): readonly Column[] {
 	return Object.entries(fields).flatMap(([property, { name, form, omits, absentAs, kind }]) =>
 		kind === "unused" && absentAs === undefined

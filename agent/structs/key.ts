@@ -32,8 +32,8 @@ const keyFields = defineFields<KvEntry>()({
 export const keyMsgpack = recordMsgpack<KvEntry>(keyFields);
 
 /**
- * `text` is a hand-written equivalent of the table, because keys are encoded more often than anything else. It measured
- * 25% faster.
+ * The JSON encoders for keys. `text` is written out by hand instead of being derived from `keyFields`, because keys are
+ * encoded more often than anything else and this is 25% faster. Keep the two in sync.
  */
 export const keyJson: RecordJson<KvEntry> = {
 	...recordJson<KvEntry>(keyFields),

@@ -15,6 +15,9 @@ import {
 import type { MeshFields } from "../state/index.ts";
 import { freeForm } from "./free-form.ts";
 
+// The structs in this file belong to Consul's service mesh. disco has no mesh, but must be able to encode and decode
+// these fields in messages between agents.
+
 const meshGateway = partial({ Mode: string });
 
 const proxyStruct = partial({
@@ -70,8 +73,9 @@ export const connect: Codec<MeshFields> = {
 };
 
 /**
- * The sidecar registration nested in a service registration, with the API's field names. Consul has a struct for it in
- * `Connect` but never fills it in. This field is specific to disco, and Consul members skip it.
+ * The codec for a sidecar registration that is nested in a service registration. Its content uses the API's field
+ * names. Consul's messages have a struct for it in `Connect`, but Consul never fills it in. disco sends it in a
+ * separate field instead, which Consul members skip.
  */
 export const sidecarService: Codec<Value | undefined> = {
 	...freeForm,
@@ -81,7 +85,8 @@ export const sidecarService: Codec<Value | undefined> = {
 };
 
 /**
- * Returns a codec that keeps only the non-zero fields, under their API names. Nearly all services have no such fields.
+ * Wraps a struct codec so that decoded values contain only the non-zero fields, under their API names. Nearly all
+ * services have no such fields, so the empty struct is encoded once and has a fast path in both directions.
  */
 function meshFields(whole: Codec<MeshFields>): Codec<MeshFields> {
 	const none: MeshFields = Object.freeze({});
@@ -90,6 +95,7 @@ function meshFields(whole: Codec<MeshFields>): Codec<MeshFields> {
 	return {
 		zero: none,
 		write: (writer, value) => {
+			// The loop only tests whether the object has any field, without allocating a list of its keys.
 			for (const _ in value) {
 				whole.write(writer, value);
 				return;

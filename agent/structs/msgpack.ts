@@ -5,8 +5,9 @@ import type { Field, Fields } from "./fields.ts";
 /** Returns the codec for records with these fields. The names and order of the fields match Consul's structs. */
 export function recordMsgpack<Item>(fields: Fields): Codec<Item> {
 	const all = Object.entries(fields);
-	const declared = [...all.filter(([, { isNewer }]) => isNewer !== true), ...all.filter(([, { isNewer }]) => isNewer)];
-	return mappedStruct(declared.map(([property, each]) => structField(property, each)));
+	const originalFields = all.filter(([, { isNewer }]) => isNewer !== true);
+	const newerFields = all.filter(([, { isNewer }]) => isNewer);
+	return mappedStruct([...originalFields, ...newerFields].map(([property, each]) => structField(property, each)));
 }
 
 /** Returns the codec for one field, for messages that carry it outside its record. */

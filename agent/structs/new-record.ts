@@ -1,8 +1,8 @@
 import type { Indexed } from "../state/index.ts";
 
 /**
- * Returns a record for content that is not in the catalog yet. To replace an existing record, pass its `modifyIndex`;
- * otherwise it is 0.
+ * Turns content that has not been stored yet into a record by adding placeholder indexes. To replace an existing
+ * record, pass that record's `modifyIndex`.
  */
 export function newRecord<Content>(content: Content, modifyIndex = 0): Content & Indexed {
 	return { ...content, createIndex: 0, modifyIndex };

@@ -7,8 +7,8 @@ import { nodeSelectors } from "./node.ts";
 import { serviceJson, serviceSelectors } from "./service.ts";
 
 /**
- * Returns a node with its services and checks, as `/v1/internal/ui/nodes` shows it. Tags that a client did not send are
- * null.
+ * Returns a node with its services and checks, as `/v1/internal/ui/nodes` shows it. Unlike other endpoints, this one
+ * shows null instead of an empty list for a service that was registered without tags.
  */
 export function nodeInfoShape({ node, services, checks }: NodeInfoRecord): Struct {
 	return {

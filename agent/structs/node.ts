@@ -48,4 +48,5 @@ export const nodeFields = matchApiType<ApiNode>()(
 export const nodeJson = recordJson<NodeRecord>(nodeFields);
 export const nodeMsgpack = recordMsgpack<NodeRecord>(nodeFields);
 export const nodeSelectors = recordSelectors(nodeFields);
+/** The protobuf form of a node. 7 is the field number of its indexes. */
 export const nodeProtobuf = recordProtobuf<NodeRecord>(nodeFields, 7);

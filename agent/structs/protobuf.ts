@@ -12,8 +12,8 @@ export interface RecordProtobuf<Item> {
 }
 
 /**
- * Returns the protobuf form of records with these fields. `raftIndex` is the field number of the indexes, if the
- * message includes them.
+ * Returns the protobuf form of records with these fields. `raftIndexNumber` is the field number of the nested message
+ * with the record's indexes. Without it, the indexes are left out.
  */
 export function recordProtobuf<Item>(fields: Fields, raftIndex?: number): RecordProtobuf<Item> {
 	const columns = Object.entries(fields).flatMap(([property, { name, form, protobuf: number }]) =>

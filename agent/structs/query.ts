@@ -16,7 +16,7 @@ import { recordContent } from "./new-record.ts";
 
 type Target = NonNullable<QueryFailover["targets"]>[number];
 
-/** Consul Enterprise clients send these fields. */
+/** Consul Enterprise clients send these fields, so requests may contain them. They are ignored. */
 const accepts = ["Namespace", "Partition"];
 
 const templateFields = defineFields<QueryTemplate>()({
@@ -77,7 +77,10 @@ const queryFields = defineFields<PreparedQueryRecord>()({
 
 export const queryJson = recordJson<PreparedQueryRecord>(queryFields);
 export const queryMsgpack: Codec<PreparedQueryRecord> = recordMsgpack(queryFields);
-/** Decodes a prepared query as clients send it. This checks only the structure; the servers report missing fields. */
+/**
+ * Decodes a prepared query as clients send it. Missing fields get their zero values, because the servers check later
+ * that the required ones are set.
+ */
 export const queryInput: Decoder<PreparedQueryContent> = withZeroDefaults(
 	recordDecoder(queryFields),
 	recordContent(queryMsgpack.zero),

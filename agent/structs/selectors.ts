@@ -1,8 +1,8 @@
 import type { Fields, Selectors } from "./fields.ts";
 
 /**
- * Returns the fields that a filter can select. As in Consul 1.14, this includes unused fields, but not fields from
- * newer versions.
+ * Returns the fields that a filter can select. They match those of Consul 1.14, so they include the fields that disco
+ * does not store (`unused`), but not the fields that later versions added (`isNewer`).
  */
 export function recordSelectors(fields: Fields): Selectors {
 	return Object.fromEntries(

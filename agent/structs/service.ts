@@ -55,7 +55,9 @@ function meshForm<Fields extends MeshFields | Value | undefined>(msgpack: Codec<
 	return { json, text: (value) => encodeJson(json(value)), msgpack };
 }
 
-/** Service metadata as the catalog lists and the agent's endpoints show it: never null. */
+/**
+ * The form of service metadata in the `/v1/catalog/service` and `/v1/agent` endpoints, which show `{}` instead of null.
+ */
 export const metaOrEmpty: Form<StringMap | null> = {
 	...textMap,
 	json: (value) => textMap.json(value ?? {}),
@@ -94,6 +96,7 @@ export const serviceFields = matchApiType<ApiService>()(
 
 export const serviceJson = recordJson<ServiceStruct>(serviceFields);
 export const serviceSelectors = recordSelectors(serviceFields);
+/** The protobuf form of a service. 14 is the field number of its indexes. */
 export const serviceProtobuf = recordProtobuf<ServiceStruct>(serviceFields, 14);
 
 /** The protobuf messages that are nested in a service. */
@@ -105,7 +108,7 @@ export interface ServiceMessage extends ServiceStruct {
 	readonly sidecar?: Value;
 }
 
-/** This field is specific to disco. */
+/** The message field for a sidecar registration. Only disco uses it; Consul members skip it. */
 export const sidecarField = optional("SidecarService", meshForm(sidecarService), { isNewer: true });
 const message = recordMsgpack<ServiceMessage>({ ...serviceFields, sidecar: sidecarField });
 
@@ -115,6 +118,7 @@ export const serviceMsgpack: Codec<ServiceStruct> = {
 	read: readConverted(message, serviceFromMessage),
 };
 
+/** Converts a service into a message by copying its sidecar registration, if any, from `Connect` to the top level. */
 export function serviceMessage(service: ServiceStruct): ServiceMessage {
 	const sidecar = service.connect?.["SidecarService"] as Value | undefined;
 	return sidecar === undefined ? service : { ...service, sidecar };
@@ -122,15 +126,16 @@ export function serviceMessage(service: ServiceStruct): ServiceMessage {
 
 /**
  * Converts a message back into a service. Consul members that support multiple ports leave `Port` empty when they send
- * `Ports`.
+ * `Ports`, so the port is then taken from the default entry of `Ports`.
  */
 export function serviceFromMessage<Message extends ServiceMessage>(message: Message): Omit<Message, "sidecar"> {
 	if (message.ports === undefined && message.sidecar === undefined) return message;
 
 	const { sidecar, ...service } = message;
+	const defaultPort = service.ports?.find(({ isDefault }) => isDefault);
 	return {
 		...service,
-		port: service.ports?.find(({ isDefault }) => isDefault)?.port ?? service.port,
+		port: defaultPort?.port ?? service.port,
 		...(sidecar === undefined ? {} : { connect: { ...service.connect, SidecarService: sidecar } }),
 	};
 }

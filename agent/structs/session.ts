@@ -9,7 +9,7 @@ import { recordMsgpack } from "./msgpack.ts";
 
 /** A session or a request for one, as it is sent between agents. */
 export interface SessionMessage extends Omit<SessionRecord, "behavior" | "nodeChecks" | "createdMs"> {
-	/** In a request, this may be any string. */
+	/** `release` or `delete` in a stored session. A request has not been validated yet, so it may contain any string. */
 	readonly behavior: string;
 	/** Null if the message has no such list. */
 	readonly nodeChecks: readonly string[] | null;

@@ -34,7 +34,7 @@ const decode: Decoder<number> = withSchema({ type: "string", description: "a tim
 
 const read = readConverted(bytes, decodeTimeMs);
 
-/** A time that the servers set, so it is ignored in requests. */
+/** The form of a time that only the servers set. It has no decoder, so its value in a request is ignored. */
 export const serverTime: Form<number | undefined> = shapedForm(timeText, {
 	msgpack: {
 		zero: undefined,
@@ -43,7 +43,7 @@ export const serverTime: Form<number | undefined> = shapedForm(timeText, {
 	},
 });
 
-/** A time that clients can set. Messages carry null if it is absent. */
+/** The form of a time that clients can set. Messages between agents carry null if it is absent. */
 export const timeOrNull: Form<number | undefined> = shapedForm<number | undefined>(timeText, {
 	decode,
 	msgpack: {

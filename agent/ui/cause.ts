@@ -2,7 +2,9 @@
 export interface Cause {
 	/** The HTTP status code, or an empty string. */
 	readonly code: string;
+	/** The message up to and including its first colon or comma. */
 	readonly lead: string;
+	/** The remainder of the message. */
 	readonly rest: string;
 }
 
@@ -13,11 +15,17 @@ export interface Cause {
 export function parseCause(reason: string): Cause {
 	if (reason === "Agent not live or unreachable") return { code: "", lead: "The agent is unreachable", rest: "" };
 
+	// Remove a leading request, such as `HTTP GET http://host/health: ` or `Get "http://host": `.
 	const text = reason.replace(/^(?:(?:HTTP )?[A-Z]{3,7} (?:\/|http)\S*|\w+ "[^"]*"): /, "").trim();
+
+	// A connection error looks like `cannot connect to 10.0.0.1:80: connection refused`.
 	const [, address, failure] = /(?:^dial \w+|cannot connect to) (\S+): (?:connect: )?(.+)/.exec(text) ?? [];
 	if (failure !== undefined) return { code: "", lead: failure, rest: `at ${address}` };
 
+	// An HTTP error looks like `503 Service Unavailable Output: BODY`. Any other text is taken as the status.
 	const [, code = "", status = text, body = ""] = /^([1-5]\d\d)(?: |$)(.*?)(?: Output: ?(.*))?$/.exec(text) ?? [];
+
+	// Split the message after its first colon or comma.
 	const [, lead = "", rest = ""] = /^(.*?(?:[:,](?= )|$)) ?(.*)/s.exec(extractMessage(body) || status) ?? [];
 	return { code, lead, rest };
 }

@@ -22,7 +22,8 @@ export function dashboardUrl(template: string | undefined, subject: DashboardSub
 }
 
 /**
- * Looks up a dotted path. Metadata keys may contain dots, so everything after `Service.Meta.` is treated as one key.
+ * Looks up a dotted path, and returns an empty string if it does not lead to a string. Metadata keys may contain dots,
+ * so everything after the second dot (`Service.Meta.`) is treated as one key.
  */
 function valueAt(subject: DashboardSubject, path: string): string {
 	const [first = "", second = "", ...rest] = path.split(".");

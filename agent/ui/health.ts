@@ -6,6 +6,7 @@ import {
 	worstOf,
 } from "../../lib/api/index.ts";
 
+/** The health of an object: `passing`, `warning`, `critical`, `maintenance`, or `none` if it has no checks. */
 export type State = HealthState;
 
 type Check = Pick<HealthCheck, "CheckID" | "Status" | "ServiceID">;
@@ -19,17 +20,19 @@ export function stateOfNode(checks: readonly Check[]): State {
 	return worstOf(checks.map(stateOfCheck));
 }
 
-/** Returns the state of an instance, based on its own checks and those of its node. */
+/**
+ * Returns the state of an instance, based on its own checks and those of its node. If only the node has checks and they
+ * all pass, the state is `none`.
+ */
 export function stateOfInstance(checks: readonly Check[]): State {
-	return worstOf(
-		checks.map(stateOfCheck),
-		checks.some(({ ServiceID: service }) => service !== ""),
-	);
+	const hasOwnChecks = checks.some(({ ServiceID: service }) => service !== "");
+	return worstOf(checks.map(stateOfCheck), hasOwnChecks);
 }
 
 /**
- * Returns the state of a service. As in `disco status`, it is down only if no instance can receive traffic. `hasLost`
- * means that some of its instances were lost with a server.
+ * Returns the state of a service from the number of its instances in each state. As in `disco status`, the service is
+ * critical only if no instance can receive traffic. `hasLostInstances` means that some instances ran on a server that
+ * has stopped responding.
  */
 export function stateOfCounts({ critical, warning, passing, maintenance, none }: HealthCounts, hasLost = false): State {
 	if (critical > 0 && warning + passing + none === 0) return "critical";

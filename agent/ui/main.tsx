@@ -15,12 +15,13 @@ import { addDatacenterToUrl, currentPage, interceptLinks, linkTo } from "./route
 import { sections } from "./sections.ts";
 
 /**
- * Chooses the screen. An anonymous visitor who cannot read any service gets the login page. All others see at least the
- * servers' own service.
+ * The screen to show: `login`, `pages`, or `nothing` until the service list has loaded. An anonymous visitor gets the
+ * login page if the list is denied or empty. An empty list indicates missing permissions, because it would otherwise
+ * contain at least the `consul` service, which the servers register.
  */
 const screen = computed(() => {
-	if (loginRequest.value === "asked") return "login";
-	if (!isAnonymous() || loginRequest.value === "declined") return "pages";
+	if (loginRequest.value === "open") return "login";
+	if (!isAnonymous() || loginRequest.value === "skipped") return "pages";
 
 	const { value, failure } = liveServices.value;
 	if (value === undefined && failure === undefined) return "nothing";
@@ -30,6 +31,7 @@ const screen = computed(() => {
 function App() {
 	const { datacenter, section: sectionPath, path } = currentPage.value;
 	const section = sectionPath === "" ? sections[0] : sections.find((each) => each.path === sectionPath);
+	// Components with this key are remounted, and so discard their data, when the token or the datacenter changes.
 	const viewKey = `${loginGeneration.value}/${datacenter}`;
 
 	return (

@@ -9,7 +9,7 @@ export interface PageLocation {
 	readonly section: string;
 	/** The name of a service or node; empty for a list. */
 	readonly name: string;
-	/** The decoded parts of the path after the section; the first one is the name. */
+	/** The decoded path segments after the section. The first one equals `name`. */
 	readonly path: readonly string[];
 }
 
@@ -26,7 +26,10 @@ export const currentPage = computed((): PageLocation => {
 	return { datacenter: datacenter || settings.datacenter, section, name: path[0] ?? "", path };
 });
 
-/** Returns the URL of a list, or of one service or node. `path` is its name, or several parts of the path. */
+/**
+ * Returns the URL of a section, or of a page within it. `path` is the name of a service or node, or a list of path
+ * segments.
+ */
 export function linkTo(
 	section: string,
 	path: string | readonly string[] = [],
@@ -87,6 +90,7 @@ export function interceptLinks(): void {
 	});
 }
 
+/** Decodes a path segment. Returns it unchanged if its percent-encoding is invalid. */
 function decodePart(part: string): string {
 	try {
 		return decodeURIComponent(part);

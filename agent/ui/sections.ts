@@ -6,9 +6,12 @@ import { settings } from "./settings.ts";
 export interface Section {
 	/** First part of the path after the datacenter, and the name of the icon. */
 	readonly path: IconName;
+	/**
+	 * The heading under which the navigation lists the section. An empty string puts it at the top, without a heading.
+	 */
 	readonly group: "" | "Traffic" | "Data" | "System" | "More";
 	readonly label: string;
-	/** The key that opens the section after `g`. */
+	/** The second key of the section's shortcut: `s` means that pressing `g` and then `s` opens the section. */
 	readonly key: string;
 	/** Loads the page from all.ts when it is first opened. The page reads the rest of the path from `currentPage`. */
 	readonly load: () => Promise<FunctionComponent>;
@@ -33,5 +36,5 @@ const allSections: readonly Section[] = [
 	{ path: "queries", label: "Queries", key: "q", group: "More", load: pageLoader("QueriesSection"), isOnePage: true },
 ];
 
-/** The sections in the order of the navigation. `/` shows the first one. */
+/** The sections in navigation order. The start page shows the first one. Access is left out unless ACLs are enabled. */
 export const sections = allSections.filter(({ path }) => path !== "acls" || settings.acls);

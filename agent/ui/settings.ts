@@ -3,12 +3,14 @@ interface Settings {
 	/** The base path of the UI, with a slash at both ends: `/ui/`. */
 	readonly contentPath: string;
 	readonly datacenter: string;
-	/** The agent's node name and version. Both are empty if ACLs are enabled. */
+	/**
+	 * The agent's node name and version. Both are empty if ACLs are enabled, because the page is served without a token.
+	 */
 	readonly node: string;
 	readonly version: string;
 	/** The DNS domain, without a trailing dot. */
 	readonly domain: string;
-	/** Whether ACLs are enabled, in which case logging in may reveal more. */
+	/** Whether ACLs are enabled. If they are, an anonymous visitor may see only part of the data. */
 	readonly acls: boolean;
 	/** The reason why the UI is read-only, or an empty string if it may write. */
 	readonly readOnly: string;
@@ -27,5 +29,6 @@ export const settings = JSON.parse(settingsJson) as Settings;
  */
 export const root = document.baseURI;
 
-// The page's `<base>` is relative to the URL that was loaded. Navigation changes the URL, so make it absolute.
+// The agent writes the page's `<base>` as a relative URL. Make it absolute, so that it still points to the agent after
+// client-side navigation has changed the page's URL.
 document.querySelector("base")?.setAttribute("href", root);

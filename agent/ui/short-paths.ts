@@ -1,6 +1,7 @@
 /**
- * Prepends the datacenter to a path that begins with a section, such as `routes` or `services/web`. A path such as
- * `tools/services` is left alone, because a datacenter may have the same name as a section.
+ * Prepends the datacenter to a path that begins with a section, such as `routes` or `services/web`. A datacenter may
+ * have the same name as a section, so a path whose second segment is also a section is left unchanged: `tools/services`
+ * means the services of the datacenter `tools`.
  */
 export function withDatacenter(path: string, datacenter: string, sections: readonly string[]): string {
 	const [first = "", second = ""] = path.split("/");

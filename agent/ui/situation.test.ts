@@ -15,7 +15,7 @@ const services = buildServiceStates(
 
 it("keeps the services of a lost server, and leaves out the servers' own", () => {
 	expect(services.map(({ name, state, reason }) => [name, state, reason])).toEqual([
-		["api", "warning", "Lost instances with fra-3"],
+		["api", "warning", "Instances lost with fra-3"],
 		["pay", "critical", ""],
 		["web", "passing", ""],
 		["cron", "critical", "Lost with fra-3, which ran all its instances"],

@@ -9,8 +9,8 @@ import type {
 import { unknownCodes } from "../../lib/api/problems.ts";
 import { describeCounts, type State, stateOfCounts } from "./health.ts";
 
-// Turns the agent's responses into the states that all pages share, so that the navigation and the lists agree. The
-// agent itself computes the overall status.
+// Derives the states of servers, services and routes from the agent's responses. All pages use these states, so that
+// the navigation and the lists agree. The overall status is not derived here, because the agent computes it.
 
 /**
  * Every server is an instance of this service, which is how Consul's tools find servers. The UI hides it and shows the
@@ -24,13 +24,15 @@ export interface LostServerInfo {
 	readonly address: string;
 	readonly sinceMs: number;
 	/**
-	 * The services and the number of instances that were removed with the server. Until the removal, they stay in the
-	 * catalog and fail their checks.
+	 * The names of the services, and the number of instances, that were removed from the catalog with the server. Both
+	 * are empty until autopilot removes the server, because until then its instances are still in the catalog, with
+	 * failing checks.
 	 */
 	readonly services: readonly string[];
 	readonly instances: number;
 }
 
+/** Returns the servers that autopilot has removed after a failure, followed by the failed ones that it still lists. */
 export function findLostServers(state: AutopilotState | undefined): readonly LostServerInfo[] {
 	const removed = (state?.LostServers ?? []).map(({ Name, Address, Removed, Services, Instances }) => ({
 		name: Name,
@@ -54,12 +56,14 @@ export function findLostServers(state: AutopilotState | undefined): readonly Los
 }
 
 /**
- * Removing a node and recording its loss are separate writes, and the leader may change in between. They can be this
- * far apart.
+ * The maximum time between the removal of a server's node from the catalog and the record of its loss. These are
+ * separate writes, and a leader election in between can delay the second one.
  */
 const removalWindowMs = 5 * 60_000;
 
-/** Returns whether a change removed the lost server, or something on it. */
+/**
+ * Returns whether a timeline entry is the removal of the lost server's node, or of an instance or check on that node.
+ */
 export function isCausedByLoss({ name, sinceMs }: LostServerInfo, { Node, After, Time }: TimelineEntry): boolean {
 	return Node === name && After === undefined && Math.abs(Date.parse(Time) - sinceMs) < removalWindowMs;
 }
@@ -69,6 +73,7 @@ export interface ServiceState {
 	readonly state: State;
 	/** A summary of the instances: `5 of 8 healthy`. */
 	readonly health: string;
+	/** The reason why the service is not healthy, or an empty string. */
 	readonly reason: string;
 	readonly changedAt: number | undefined;
 	/** Undefined if all instances were lost with a server. */
@@ -86,6 +91,7 @@ export function buildServiceStates(
 		const { Name: name, Reason: reason, ChangedAt: changed } = summary;
 		const counts = toHealthCounts(summary);
 		const server = losses.get(name);
+		// The services that are still in the map after this loop have no instances left.
 		losses.delete(name);
 
 		return {
@@ -93,7 +99,7 @@ export function buildServiceStates(
 			summary,
 			state: stateOfCounts(counts, server !== undefined),
 			health: server !== undefined && reason === "" ? `Only ${summary.InstanceCount} left` : describeCounts(counts),
-			reason: reason || (server === undefined ? "" : `Lost instances with ${server.name}`),
+			reason: reason || (server === undefined ? "" : `Instances lost with ${server.name}`),
 			changedAt: changed === undefined ? undefined : Date.parse(changed),
 		};
 	});
@@ -131,6 +137,10 @@ export interface RouteState {
 	readonly route: MergedRoute;
 }
 
+/**
+ * Maps the route states that balancers report to the UI's states. `refused` means that the route's definition was
+ * rejected.
+ */
 export const routeStates: Readonly<Record<MergedRoute["State"], State>> = {
 	down: "critical",
 	refused: "critical",
@@ -139,8 +149,8 @@ export const routeStates: Readonly<Record<MergedRoute["State"], State>> = {
 };
 
 /**
- * Returns the state of each route. A balancer knows only the name of a failing check, so the reason is taken from the
- * service.
+ * Returns the state of each route. If a route fails because of its service's checks, the service's reason is used,
+ * because it includes the check's output. A balancer reports only the name of the check.
  */
 export function buildRouteStates(
 	routes: readonly MergedRoute[],
@@ -150,8 +160,8 @@ export function buildRouteStates(
 
 	return routes.map((route) => {
 		const [problem = ""] = route.Problems;
-		const serviceReason =
-			route.Cause === "check-failing" || route.Cause === "no-instance" ? reasons.get(route.Service) : undefined;
+		const isCausedByService = route.Cause === "check-failing" || route.Cause === "no-instance";
+		const serviceReason = isCausedByService ? reasons.get(route.Service) : undefined;
 
 		return {
 			route,
@@ -163,6 +173,7 @@ export function buildRouteStates(
 	});
 }
 
+/** Returns the state in which a problem is shown. A problem that only says that something is unknown gets `none`. */
 export function stateOfProblem({ Code, Severity }: Problem): State {
 	if (Severity === "failure") return "critical";
 	if (Code === "maintenance" || Code === "service-maintenance") return "maintenance";

@@ -24,8 +24,9 @@ interface Check {
 }
 
 /**
- * Returns the states of an instance or node over time, oldest first. The state at each moment is maintenance, or else
- * the worst state of its checks. `entries` are the changes to its checks and its registration, newest first.
+ * Returns the states of an instance or node over time, oldest first. The state at each moment is `maintenance` if a
+ * maintenance check existed then, and otherwise the worst state of its checks. `checks` are the current checks, and
+ * `entries` are the changes to the checks and to the registration, newest first.
  */
 export function buildSpans(checks: readonly Check[], entries: readonly TimelineEntry[], range: Range): readonly Span[] {
 	const ids = new Set([...checks.map(({ CheckID: id }) => id), ...entries.flatMap(({ CheckID: id }) => id ?? [])]);
@@ -40,6 +41,7 @@ export function buildSpans(checks: readonly Check[], entries: readonly TimelineE
 		);
 	});
 
+	// Cut the range wherever any check changes, so that each check has a single state between two boundaries.
 	const times = [
 		...new Set([range.fromMs, range.toMs, ...spansPerCheck.flat().flatMap(({ fromMs, toMs }) => [fromMs, toMs])]),
 	];
@@ -53,6 +55,7 @@ export function buildSpans(checks: readonly Check[], entries: readonly TimelineE
 		);
 		const { state, reason } = findWorstState(present);
 
+		// Extend the previous span if nothing has changed.
 		const last = spans.at(-1);
 		if (last?.state === state && last?.reason === reason) spans[spans.length - 1] = { ...last, toMs };
 		else spans.push({ fromMs, toMs, state, reason });
@@ -69,6 +72,10 @@ function findRegistrationMs(entries: readonly TimelineEntry[]): number {
 	return created === undefined ? 0 : Date.parse(created.Time);
 }
 
+/**
+ * Reconstructs the states of one check. Starts from its current state and walks back through its changes, so the result
+ * is newest first. Periods in which the check did not exist get no span.
+ */
 function buildCheckSpans(
 	current: Check | undefined,
 	entries: readonly TimelineEntry[],
@@ -79,6 +86,7 @@ function buildCheckSpans(
 	let state = current === undefined ? undefined : stateOfCheck(current.CheckID, current.Status);
 	let reason = (current?.Output || current?.Notes || "").trim().split("\n", 1)[0] ?? "";
 
+	// Records the span from `time` to `until`, and moves `until` back to the start of that span.
 	const closeSpan = (time: number) => {
 		const from = Math.max(time, fromMs);
 		if (from < until && state !== undefined) spans.push({ fromMs: from, toMs: until, state, reason });
@@ -90,6 +98,7 @@ function buildCheckSpans(
 		reason ||= output ?? "";
 		closeSpan(Date.parse(time));
 
+		// An entry with a first time summarizes many changes of a flapping check. That period is shown as a warning.
 		if (first !== undefined) {
 			state = "warning";
 			reason = `changed ${changes} times`;
@@ -104,6 +113,7 @@ function buildCheckSpans(
 	return spans;
 }
 
+/** Returns the state and reason of the worst span. Maintenance takes precedence over all other states. */
 function findWorstState(spans: readonly Span[]): Pick<Span, "state" | "reason"> {
 	const maintenance = spans.find(({ state }) => state === "maintenance");
 	const [worst] = spans.toSorted((a, b) => severity[a.state ?? "none"] - severity[b.state ?? "none"]);
@@ -112,8 +122,8 @@ function findWorstState(spans: readonly Span[]): Pick<Span, "state" | "reason"> 
 }
 
 /**
- * Divides a range into cells, and returns the span with the worst state in each. A cell without a known state is
- * undefined.
+ * Divides a range into `count` cells of equal length, and returns the span with the worst state in each. A cell without
+ * a known state is undefined.
  */
 export function buildCells(
 	spans: readonly Span[],
@@ -124,6 +134,7 @@ export function buildCells(
 	const known = spans
 		.filter(({ state }) => state !== undefined)
 		.sort((a, b) => severity[a.state ?? "none"] - severity[b.state ?? "none"]);
+
 	return Array.from({ length: count }, (_, at) =>
 		known.find((span) => span.fromMs < fromMs + (at + 1) * cellMs && span.toMs > fromMs + at * cellMs),
 	);

@@ -6,6 +6,7 @@ export function pluralize(number: number, noun: string): string {
 /** Lists up to `max` names and counts the rest: `a, b, c and 2 more`. */
 export function listNames(names: readonly string[], max = 3): string {
 	const rest = names.length - max;
+	// The pattern matches the last comma.
 	return rest <= 0
 		? names.join(", ").replace(/, (?!.*, )/, " and ")
 		: `${names.slice(0, max).join(", ")} and ${rest} more`;

@@ -3,12 +3,15 @@ import type { Clock } from "../../lib/env/index.ts";
 import { parseIpAddress } from "../../lib/net/ip-address.ts";
 
 /**
- * Maximum number of clients whose rate is tracked. Beyond that, the oldest client is evicted and starts again with a
- * full allowance.
+ * Maximum number of clients whose rate is tracked. Beyond that, the oldest client is evicted, and gets a full bucket if
+ * it returns.
  */
 const clientsMax = 65_536;
 
-/** Limits how often each client may do something. */
+/**
+ * Limits how often each client may do something, with a token bucket per client. A bucket refills continuously, and
+ * holds at most one second's worth of tokens.
+ */
 export class ClientRates {
 	readonly #clock: Clock;
 	readonly #allowances = new BoundedMap<string, { left: number; atMs: number }>({ entriesMax: clientsMax });
@@ -17,7 +20,10 @@ export class ClientRates {
 		this.#clock = clock;
 	}
 
-	/** Counts an attempt by the client at this IP address. Returns false if the client has exceeded `perSecond`. */
+	/**
+	 * Takes a token for an attempt by the client at this IP address. Returns false if the client has exceeded
+	 * `perSecond`.
+	 */
 	allows(address: string, perSecond: number): boolean {
 		const key = rateKey(address);
 		const nowMs = this.#clock.monotonicMs();
@@ -38,8 +44,8 @@ export class ClientRates {
 }
 
 /**
- * Returns the key under which a client's rate is tracked. For IPv6, this is the /64 network, because one client can use
- * all its addresses.
+ * Returns the key under which a client's rate is tracked. For IPv6, this is the /64 network, because a single client
+ * usually controls a whole /64 and could otherwise evade the limit by changing its address.
  */
 function rateKey(client: string): string {
 	const address = client.includes(":") ? parseIpAddress(client) : undefined;

@@ -2,9 +2,10 @@ import type { Clock, Timer } from "../../lib/env/index.ts";
 
 /** Due times are rounded up to a multiple of this, so that one timer serves many waits. */
 const stepMs = 250;
-/** Waits shorter than this are not rounded. */
+/** Waits shorter than this are not rounded, and get their own timer. */
 const exactMs = 10_000;
 
+/** Something that waits for a deadline, such as a blocking query. */
 export interface Waiting {
 	/** Called when the time is up, unless the timer was cancelled. */
 	onDue(): void;
@@ -19,7 +20,7 @@ export interface Deadlines {
 	add(waiting: Waiting, delayMs: number): Timer;
 }
 
-/** The waits that are due in the same step, and the timer that they share. */
+/** The waits that are due in the same interval of `stepMs`, and the timer that they share. */
 class Step implements Timer {
 	readonly waiting = new Set<Waiting>();
 	timer: Timer | undefined;
@@ -56,6 +57,8 @@ export function createDeadlines(clock: Clock): Deadlines {
 			return {
 				cancel() {
 					step.waiting.delete(waiting);
+
+					// Cancel the shared timer only if this was its last wait and it has not fired yet.
 					if (step.waiting.size > 0 || steps.get(stepIndex) !== step) return;
 					steps.delete(stepIndex);
 					step.timer?.cancel();

@@ -7,11 +7,12 @@ import type { CheckOptions } from "../../lib/api/check-options.ts";
 export const outputSizeBytesDefault = 4096;
 
 /**
- * The part of a check that its probe needs. It connects the code that stores checks with the code that runs them; the
- * local agent's `CheckPlan` contains all of it. Times are in milliseconds.
+ * The settings of a health check that are needed to run it. This is the interface between the code that stores checks
+ * and the code that runs them (their probes). The local agent's `CheckPlan` includes all these fields.
  */
 export interface ProbePlan {
 	readonly content: { readonly checkId: string; readonly status: string };
+	/** The type of check, such as `http`, `tcp` or `ttl`. */
 	readonly kind: string;
 	readonly intervalMs: number;
 	/** The timeout of a probe; 0 means the default for its kind. */
@@ -27,13 +28,14 @@ export interface ProbePlan {
 		readonly tlsSkipVerify: boolean;
 	};
 	/**
-	 * `host:port` for tcp, udp and h2ping checks, followed by `/service` for grpc. For a check of an operating system
-	 * service, this is the service's name.
+	 * The address to probe: `host:port` for tcp, udp and h2ping checks, and `host:port/service` for grpc checks. For a
+	 * check of an operating system service, this is the service's name.
 	 */
 	readonly target?: string;
 	/** TLS settings for tcp, grpc and h2ping; plain text if absent. */
 	readonly tls?: TlsPlan;
 	readonly docker?: DockerPlan;
+	/** The program to run and its arguments, for a script or Docker check. */
 	readonly args?: readonly string[];
 	readonly successBeforePassing: number;
 	readonly failuresBeforeWarning: number;
@@ -41,8 +43,8 @@ export interface ProbePlan {
 	/** Maximum size of the stored output in bytes; 0 means `outputSizeBytesDefault`. */
 	readonly outputSizeBytesMax: number;
 	/**
-	 * The options as given in the registration. They are stored on disk, so a new probe option needs no additional field
-	 * here.
+	 * The check's options exactly as they were registered. They are stored on disk with the check, so a probe can read a
+	 * new option from here without an additional field in this interface.
 	 */
 	readonly definition: CheckOptions;
 }

@@ -38,8 +38,9 @@ export interface WatchConfig {
 export interface ConfiguredWatch {
 	readonly definition: WatchDefinition;
 	readonly handler: HandlerCommand | HttpHandler;
+	/** The options for the watch's queries. */
 	readonly read: { readonly datacenter?: string; readonly consistency?: "stale" };
-	/** Never logged or printed. */
+	/** The ACL token for the watch's queries. It is a secret, so it must never be logged or printed. */
 	readonly token: string;
 }
 
@@ -48,7 +49,7 @@ const httpTimeoutMsDefault = 10_000;
 const outputBytesMax = 4096;
 
 /**
- * Validates an entry of `watches`. Fails with `WATCH_INVALID`; `place` identifies the entry in the error, such as
+ * Validates an entry of `watches`. Fails with `WATCH_INVALID`; `configPath` identifies the entry in the error, such as
  * `watches[2]`.
  */
 export function parseConfiguredWatch(config: WatchConfig, place: string): ConfiguredWatch {
@@ -146,6 +147,7 @@ export function createWatches(deps: {
 
 	return {
 		replace(watches) {
+			// A watch is identified by its position and its complete settings, so any change to either restarts it.
 			const wanted = new Map(watches.map((watch, position) => [`${position} ${JSON.stringify(watch)}`, watch]));
 			for (const key of running.keys()) if (!wanted.has(key)) void stop(key);
 

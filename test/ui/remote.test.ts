@@ -221,7 +221,7 @@ describe("actions for other nodes in Chromium", () => {
 		await button(page, "Details of web-2@node-7").click();
 		await button(page, "Drain web-2@node-7").click();
 		await button(page, "Drain").click();
-		await page.getByText("web-2@node-7 gets no new clients").waitFor();
+		await page.getByText("web-2@node-7 is draining").waitFor();
 
 		const { value: checks } = await agent.client.health.checks("web");
 		expect(checks.map(({ Notes: notes }) => notes)).toEqual([expect.stringMatching(/^draining until /)]);

@@ -21,6 +21,7 @@ const listPaths: Readonly<Record<Kind, string>> = {
 	role: "v1/acl/roles",
 };
 
+/** Lists the tokens (without their secrets), policies or roles. */
 export async function readAclList(kind: Kind, signal: AbortSignal): Promise<Page<readonly AclObject[]>> {
 	const path = listPaths[kind];
 	const { value, index, isPartial } = await fetchJson<readonly AclObject[]>(path, signal);
@@ -35,7 +36,12 @@ export interface Editable {
 	readonly roles: readonly AclLink[];
 }
 
+/**
+ * Reads the object with this ID for editing, with the policies and roles that its form offers. For a new object, `id`
+ * is undefined.
+ */
 export async function readEditable(kind: Kind, id: string | undefined, signal: AbortSignal): Promise<Page<Editable>> {
+	// A new object has no path yet, so watch the list of policies instead.
 	const path = id === undefined ? listPaths.policy : `v1/acl/${kind}/${encodeURIComponent(id)}`;
 	const [{ value, index }, policies, roles] = await Promise.all([
 		fetchJson<AclObject>(path, signal),
@@ -72,7 +78,7 @@ export async function deleteAclObject(kind: Kind, id: string): Promise<void> {
 	await sendWrite("DELETE", `v1/acl/${kind}/${encodeURIComponent(id)}`);
 }
 
-/** Explains whether a token may do something. This uses POST because the request has a body. */
+/** Asks the agent whether a token may do something, and why. Nothing is changed; POST is used only to send a body. */
 export async function explainAccess(query: AclExplainRequest): Promise<AclExplanation> {
 	return JSON.parse(await sendWrite("POST", "v1/acl/explain", JSON.stringify(query))) as AclExplanation;
 }

@@ -3,7 +3,8 @@ import { currentPage } from "../router.ts";
 import { settings } from "../settings.ts";
 import { describeError, fetchJson, sendWrite } from "./request.ts";
 
-// Actions on any node. The server forwards them to the node's agent, or changes the catalog if the node has no agent.
+// Actions on the nodes and instances of the datacenter. The agent that serves the UI forwards each action to the target
+// node's agent, or changes the catalog directly if that node has no agent.
 
 type Check = Pick<HealthCheck, "CheckID" | "Status" | "ServiceID">;
 
@@ -14,7 +15,10 @@ export interface Instance {
 	readonly Checks: readonly Check[];
 }
 
-/** Returns the status of a node's agent. `none` means that the node never had an agent. */
+/**
+ * Returns the status of a node's agent, based on its `serfHealth` check. `none` means that the node has no such check,
+ * because it was registered without an agent.
+ */
 export function agentStatus(checks: readonly Check[]): "alive" | "failed" | "none" {
 	const health = checks.find(({ CheckID: id, ServiceID: service }) => id === "serfHealth" && service === "");
 	if (health === undefined) return "none";
@@ -33,6 +37,7 @@ export async function setMaintenance(node: string, serviceId: string, enable: bo
 	await sendAction(node, `${action}?enable=${enable}&reason=${encodeURIComponent(reason)}`);
 }
 
+/** Stops sending new clients to an instance, and puts it into maintenance after `duration`, such as `10s`. */
 export async function drain(node: string, serviceId: string, time: string): Promise<void> {
 	await sendAction(node, `service/drain/${encodeURIComponent(serviceId)}?for=${encodeURIComponent(time)}`);
 }
@@ -61,8 +66,8 @@ export async function removeNode(name: string): Promise<void> {
 }
 
 /**
- * Stops the other agents from trying to reach a failed agent. They may have forgotten it already, even though it is
- * still in the catalog.
+ * Removes a failed agent from the gossip pool, so that the other agents stop trying to reach it. The member is looked
+ * up first, because the pool may have dropped it already even though its node is still in the catalog.
  */
 async function forceLeave(name: string): Promise<void> {
 	const filter = encodeURIComponent(`Name == ${JSON.stringify(name)}`);
@@ -74,14 +79,15 @@ async function forceLeave(name: string): Promise<void> {
 }
 
 /**
- * Browsers open at most six connections to a host, and the page itself needs some. Additional requests would queue and
- * time out.
+ * The maximum number of concurrent actions. Browsers open at most six connections to a host, and the page itself needs
+ * some. Additional requests would wait in the browser's queue and time out.
  */
 const parallelMax = 4;
 
 /** Runs an action for each item, a few at a time. Throws at the end if any of them failed. */
 export async function runForEach<Item>(items: readonly Item[], action: (item: Item) => Promise<void>): Promise<void> {
 	const failures: unknown[] = [];
+	// The workers share one iterator, so each item is taken by exactly one of them.
 	const pending = items.values();
 	const work = async () => {
 		for (const item of pending) await action(item).catch((error: unknown) => failures.push(error));

@@ -50,7 +50,8 @@ export function useNode(name: string): ReadonlySignal<Live<BriefNode | null>> {
 
 /**
  * Reads the full checks of an instance, or the node's own checks if `serviceId` is empty. `brief` holds the same checks
- * in short form. They are shown until the full checks arrive, and a change in them triggers another read.
+ * without their details. The brief checks are returned until the full ones arrive, and any change to them triggers
+ * another read.
  */
 export function useFullChecks(
 	node: string,
@@ -65,6 +66,7 @@ export function useFullChecks(
 	);
 
 	const known = new Map(full?.value.map((check) => [check.CheckID, check]));
+	// The brief checks are more recent, so their fields win. The exception is the output, which they truncate.
 	return brief.map((check) => ({ ...known.get(check.CheckID), ...check, ...pickOutput(known.get(check.CheckID)) }));
 }
 
@@ -73,17 +75,18 @@ function pickOutput(check: HealthCheck | undefined): Partial<HealthCheck> {
 }
 
 /**
- * Returns the nodes and metadata of each service as one lowercase string for the filter to search. They are read only
- * once the filter needs them, because they make up most of a large catalog.
+ * Returns the nodes and metadata of each service as one lowercase string, for the filter to search. Nothing is read
+ * until `isNeeded` is true, because this data makes up most of a large catalog.
  */
 export function useServiceSearchTexts(isNeeded: boolean): ReadonlyMap<string, string> | undefined {
 	return useRead(
 		async (signal) => {
 			if (!isNeeded) return undefined;
 
+			const { value: nodes } = await fetchJson<readonly NodeSummary[]>("v1/internal/ui/nodes", signal);
+
 			const texts = new Map<string, string>();
-			for (const { Node, Services } of (await fetchJson<readonly NodeSummary[]>("v1/internal/ui/nodes", signal))
-				.value) {
+			for (const { Node, Services } of nodes) {
 				for (const { Service, Meta } of Services) {
 					const terms = [Node, ...Object.entries(Meta ?? {}).map((pair) => pair.join("="))];
 					texts.set(Service, `${texts.get(Service) ?? ""}\n${terms.join("\n").toLowerCase()}`);

@@ -1,9 +1,12 @@
 import { readEvents, type Watched } from "./event-stream.ts";
 
-/** The event for a change that does not affect the response. */
+/** The data of a stream event that reports a new index, but no change to the response. */
 const noChange = '{"Added":{},"Changed":{},"Removed":[]}';
 
-/** Opens the stream of an endpoint. `next` waits for a change, and throws when the stream ends. */
+/**
+ * Opens the event stream of an endpoint, only to learn when its data changes. `next` resolves once there has been a
+ * change since the previous call, so several changes count as one. It throws when the stream ends.
+ */
 export function openChanges(watched: Watched, signal: AbortSignal): { next(): Promise<void> } {
 	let isChanged = false;
 	let failure: unknown;

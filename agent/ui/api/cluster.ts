@@ -34,7 +34,7 @@ function toReadFailure(error: unknown): ReadFailure {
 	throw error;
 }
 
-/** Makes a server the leader. Consul's endpoint accepts only POST. */
+/** Makes a server the leader. This uses POST, because Consul's endpoint accepts no other method. */
 export async function transferLeadership(id: string): Promise<void> {
 	await sendWrite("POST", `v1/operator/raft/transfer-leader?id=${encodeURIComponent(id)}`);
 }
@@ -47,7 +47,9 @@ export async function forceLeave(name: string): Promise<void> {
 	await sendWrite("PUT", `v1/agent/force-leave/${encodeURIComponent(name)}`);
 }
 
-/** Returns how long each member took to acknowledge a gossip message, or null if it did not reply. */
+/**
+ * Probes all members, and maps each name to the milliseconds that the member took to reply, or to null if it did not.
+ */
 export async function measureReachability(): Promise<ReadonlyMap<string, number | null>> {
 	const { value } = await fetchJson<{
 		readonly Members: readonly { readonly Name: string; readonly AckMs: number | null }[];

@@ -1,12 +1,16 @@
 import type { StreamEvent } from "./event-stream.ts";
 
+/** The changes to a list since the previous event. Items are identified by their keys. */
 interface Delta<Item> {
 	readonly Added: Readonly<Record<string, Item>>;
 	readonly Changed: Readonly<Record<string, Item>>;
 	readonly Removed: readonly string[];
 }
 
-/** Applies a stream event to a map of items. Returns whether anything changed. */
+/**
+ * Applies a stream event to a map of items. A `snapshot` event replaces all items, and any other event is a `Delta`.
+ * Returns whether anything changed.
+ */
 export function applyEvent<Item>(items: Map<string, Item>, { name, data }: StreamEvent): boolean {
 	if (name === "snapshot") {
 		items.clear();

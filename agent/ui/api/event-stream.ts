@@ -6,13 +6,16 @@ export interface Watched {
 	readonly index: number;
 }
 
-/** An event of `?stream&delta`. `data` is JSON. */
+/** A server-sent event from an endpoint that was requested with `?stream&delta`. `data` is JSON. */
 export interface StreamEvent {
 	readonly name: string;
 	readonly data: string;
 }
 
-/** The server sends a comment every 30 seconds. A connection that is silent for longer is dead. */
+/**
+ * The agent sends a keep-alive comment every 30 seconds, so a connection that is silent for this long is considered
+ * dead.
+ */
 const silenceMaxMs = 45_000;
 
 /** Reads the stream of an endpoint, starting at `index`. Runs until an error occurs or `signal` is aborted. */
@@ -41,6 +44,7 @@ export async function readEvents(
 		const chunk = reader && (await withSilenceTimeout(reader.read()));
 		if (chunk === undefined || chunk.done) throw new Error("the agent closed the connection");
 
+		// A chunk may end in the middle of a line, so carry its last line over to the next chunk.
 		const lines = chunk.value.split("\n");
 		lines[0] = partialLine + lines[0];
 		partialLine = lines.pop() ?? "";

@@ -1,14 +1,17 @@
-/** Returns whether a key cannot be put in a URL path, because browsers and proxies rewrite `a//b` and `..`. */
+/**
+ * Returns whether a key cannot be put in a URL path. Browsers and proxies normalize paths, which would change a key
+ * that has a leading slash, a double slash, or a `.` or `..` segment.
+ */
 export function isUnsafeInPath(key: string): boolean {
 	return /^\/|\/\//.test(key) || key.split("/").some((part) => part === "." || part === "..");
 }
 
-/** Returns the folder that contains a key or a folder. */
+/** Returns the folder that contains a key or a folder: `app/` for both `app/port` and `app/db/`. */
 export function parentFolder(name: string): string {
 	return name.slice(0, name.replace(/\/$/, "").lastIndexOf("/") + 1);
 }
 
-/** Returns the last segment of a key or folder name. */
+/** Returns the last segment of a key or folder name. A folder keeps its trailing slash. */
 export function baseName(name: string): string {
 	return name.slice(parentFolder(name).length);
 }

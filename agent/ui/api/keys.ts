@@ -7,15 +7,21 @@ import { fetchJson, isPartial, request, StatusError, sendWrite } from "./request
 export interface KeyValue {
 	readonly key: string;
 	readonly bytes: Uint8Array<ArrayBuffer>;
-	/** A number up to 2^64-1, which a JavaScript number cannot hold. */
+	/**
+	 * The flags in decimal. They are a string because they can be up to 2^64-1, which a JavaScript number cannot hold.
+	 */
 	readonly flags: string;
+	/** The index at which the key was last modified. */
 	readonly index: number;
 	/** The index at which the key was created. */
 	readonly createdAt: number;
 	readonly session: string | undefined;
 }
 
-/** A value to write. `index` is that of the value that it replaces, or 0 if the key must not exist. */
+/**
+ * A value to write with check-and-set. `index` is the modify index of the value to replace, or 0 if the key must not
+ * exist yet.
+ */
 export type NewValue = Pick<KeyValue, "key" | "bytes" | "flags" | "index">;
 
 /** A previous or current state of a key. */
@@ -39,6 +45,9 @@ function keyPath(endpoint: string, key: string, parameters: QueryParameters = {}
 	return withQuery(`v1/${endpoint}/${key.split("/").map(encodeURIComponent).join("/")}`, parameters);
 }
 
+/**
+ * Appends query parameters to a path. `true` becomes a parameter without a value; `false` and undefined are omitted.
+ */
 function withQuery(path: string, parameters: QueryParameters): string {
 	const query = new URLSearchParams();
 	for (const [name, value] of Object.entries(parameters))
@@ -94,7 +103,8 @@ export async function readHistory(key: string, signal: AbortSignal): Promise<rea
 }
 
 /**
- * Parses JSON, keeping `Flags` as a string. Quotes inside strings are escaped, so the pattern matches only real fields.
+ * Parses JSON, but turns `Flags` into a string so that large values are not rounded. The pattern cannot match inside a
+ * string value, because quotes are escaped there.
  */
 function parseWithFlags(json: string): unknown {
 	return JSON.parse(json.replaceAll(/"Flags":\s*(\d+)/g, '"Flags":"$1"'));
@@ -116,8 +126,8 @@ export async function deleteKey({ key, index }: Pick<NewValue, "key" | "index">,
 }
 
 /**
- * The storage key for the author name that the user entered. The server marks that name as unverified, and ignores it
- * if ACLs are enabled.
+ * The `localStorage` key for the author name that the user entered. The agent records that name with each change,
+ * marked as unverified. If ACLs are enabled, the agent ignores it.
  */
 const authorStorageKey = "disco-author";
 
@@ -129,13 +139,14 @@ export function setAuthor(name: string): void {
 	localStorage.setItem(authorStorageKey, name.trim());
 }
 
+/** Returns the query parameters that the agent records in the history of a change. */
 function auditParameters(note: string): QueryParameters {
 	return { note: note || undefined, author: getAuthor() || undefined };
 }
 
 /**
- * The server writes at most this many keys in one change, so it cannot restore more. Deleting a folder counts as one
- * write.
+ * The maximum number of keys that the agent writes in one change. Deleting a folder counts as a single write, so it can
+ * remove more keys than this, but such a deletion cannot be undone.
  */
 export const writtenKeysMax = 4_096;
 

@@ -5,8 +5,9 @@ import { type Live, redrawMs, type Show, useFollowed } from "./live.ts";
 import { fetchJson } from "./request.ts";
 
 /**
- * Reads a list once, then applies the changes that the agent streams. `keyOf` must return the keys that `?stream&delta`
- * uses. The list has no particular order. Give the component a `key` if `path` depends on its props.
+ * Reads a list once, then applies the changes that the agent streams. `rowKey` must return the same key for an item as
+ * the agent uses in `?stream&delta`. The list has no particular order. If `path` depends on props, give the calling
+ * component a `key` that remounts it when they change.
  */
 export function useLiveList<Item>(path: string, keyOf: (item: Item) => string): ReadonlySignal<Live<readonly Item[]>> {
 	return useFollowed((show, signal) => followList(path, keyOf, show, signal));
@@ -31,8 +32,8 @@ async function followList<Item>(
 }
 
 /**
- * Returns a function that calls `act` at most once every `ms`. The first call runs immediately, and calls during the
- * pause run once after it.
+ * Returns a function that calls `callback` at most once every `ms`. The first call runs immediately. Any calls during
+ * the following pause are combined into one, which runs when the pause ends.
  */
 function throttle(ms: number, act: () => void): () => void {
 	let isPaused = false;

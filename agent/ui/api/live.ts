@@ -4,10 +4,11 @@ import { openChanges } from "./changes.ts";
 import type { Watched } from "./event-stream.ts";
 import { StatusError } from "./request.ts";
 
-/** The data of a page. During a failure, the last value is kept. */
+/** Data that a page keeps up to date. During a failure, the last value is kept. */
 export interface Live<T> {
 	readonly value: T | undefined;
 	readonly failure: Failure | undefined;
+	/** Whether entries are missing because the token may not read them. */
 	readonly isPartial: boolean;
 	/** When `value` was read. */
 	readonly readAt: Date | undefined;
@@ -23,6 +24,7 @@ export interface Failure {
 	readonly since: Date;
 }
 
+/** The result of one read of a page's data. */
 export interface Page<T> {
 	readonly value: T;
 	/** The endpoint whose changes affect the value. Without one, the data is polled every few seconds. */
@@ -53,20 +55,23 @@ export const interruption = signal<Failure | undefined>(undefined);
 /** Passes new data to the page. */
 export type Show<T> = (data: Pick<Page<T>, "value" | "isPartial">) => void;
 
-/** Shows data and keeps it current. It throws when it can no longer do so, and is then called again. */
+/**
+ * Passes data to `show`, and again after each change. It throws when it can no longer get updates, and is then called
+ * again after `retryMs`.
+ */
 type Follow<T> = (show: Show<T>, signal: AbortSignal) => Promise<void>;
 
 /**
- * Reads data, and reads it again after each change while the tab is visible. Give the component a `key` if `read`
- * depends on its props.
+ * Reads data, and reads it again after each change while the tab is visible. If `read` depends on props, give the
+ * calling component a `key` that remounts it when they change.
  */
 export function useLive<T>(read: Read<T>): ReadonlySignal<Live<T>> {
 	return useFollowed((show, signal) => readOnEachChange(read, show, signal));
 }
 
 /**
- * Keeps data current while the tab is visible. `follow` may be a new function on each render, but must always behave
- * the same.
+ * Runs `follow` to keep data up to date while the tab is visible. A new `follow` function does not restart it, so the
+ * function must behave the same on every render.
  */
 export function useFollowed<T>(follow: Follow<T>): ReadonlySignal<Live<T>> {
 	const state = useSignal<Live<T>>(notLoaded);
@@ -85,6 +90,7 @@ export function useFollowed<T>(follow: Follow<T>): ReadonlySignal<Live<T>> {
 
 		const fail = (error: unknown) => {
 			const failure = toFailure(error, state.peek().failure?.since ?? new Date());
+			// If updates were arriving until this failure, the value was correct up to the moment of the failure.
 			const readAt = isCurrent ? failure.since : state.peek().readAt;
 			isCurrent = false;
 			state.value = { ...state.peek(), failure, readAt };
@@ -102,8 +108,8 @@ export function useFollowed<T>(follow: Follow<T>): ReadonlySignal<Live<T>> {
 }
 
 /**
- * Reads secondary data once, and again when an input changes. After a failure, the old value is kept, because the
- * surrounding page already reports that the agent is unreachable.
+ * Reads secondary data once, and again when one of `inputs` changes. A failure is ignored and the old value is kept,
+ * because the surrounding page already reports when the agent is unreachable.
  */
 export function useRead<T>(read: (signal: AbortSignal) => Promise<T>, inputs: readonly unknown[]): T | undefined {
 	const state = useSignal<T | undefined>(undefined);
@@ -126,13 +132,14 @@ interface Display<T> {
 	readonly fail: (error: unknown) => void;
 }
 
-async function keepFollowing<T>(follow: Follow<T>, { show, fail }: Display<T>, ended: AbortSignal): Promise<void> {
-	while (!ended.aborted) {
+/** Calls `follow` until the signal is aborted, retrying after each failure. */
+async function keepFollowing<T>(follow: Follow<T>, { show, fail }: Display<T>, signal: AbortSignal): Promise<void> {
+	while (!signal.aborted) {
 		const attempt = new AbortController();
 		try {
-			await follow(show, AbortSignal.any([ended, attempt.signal]));
+			await follow(show, AbortSignal.any([signal, attempt.signal]));
 		} catch (error) {
-			if (ended.aborted) return;
+			if (signal.aborted) return;
 			fail(error);
 		} finally {
 			attempt.abort();
@@ -148,6 +155,7 @@ async function readOnEachChange<T>(read: Read<T>, show: Show<T>, signal: AbortSi
 	const changes = page.watched === undefined ? { next: () => pause(pollMs) } : openChanges(page.watched, signal);
 	while (!signal.aborted) {
 		await changes.next();
+		// Wait briefly, so that a burst of changes causes only one read.
 		await pause(redrawMs);
 		if (!signal.aborted) show(await read(signal));
 	}

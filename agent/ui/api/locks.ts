@@ -16,7 +16,7 @@ interface KeyRecord {
 	readonly Session?: string;
 }
 
-/** Maximum number of attempts if the key's value changes at the same time. */
+/** Maximum number of attempts to change a lock. An attempt fails if someone else writes the key at the same time. */
 const attemptsMax = 5;
 
 /** Releases a lock on behalf of its session. The key keeps its value. */
@@ -30,8 +30,9 @@ export async function restoreLock(key: string, session: string): Promise<void> {
 }
 
 /**
- * Rewrites the same value with a different holder. This needs a transaction, or a concurrent write to the value would
- * be lost.
+ * Locks or unlocks a key on behalf of a session. Both operations also write a value, so this reads the current value
+ * and writes it back. The write is a transaction that checks the key's index, so that it cannot overwrite a concurrent
+ * change.
  */
 async function changeLock(verb: "lock" | "unlock", key: string, session: string): Promise<void> {
 	for (let attempt = 1; ; attempt++) {

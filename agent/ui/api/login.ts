@@ -6,11 +6,14 @@ import { logOut, token } from "./token.ts";
 /** The name of the current token: its description, or the start of its ID. */
 export const tokenName = signal("");
 
-/** Whether the user opened the login page, or dismissed it without logging in. */
-export const loginRequest = signal<"asked" | "declined" | undefined>(undefined);
+/**
+ * The user's choice about the login page: `open` after asking to log in, and `skipped` after leaving the page without
+ * logging in. If it is undefined, the UI decides whether to show the page.
+ */
+export const loginRequest = signal<"open" | "skipped" | undefined>(undefined);
 
 export function openLogin(): void {
-	loginRequest.value = "asked";
+	loginRequest.value = "open";
 }
 
 /** Returns the token for a secret. Throws if no such token exists. */
@@ -33,7 +36,7 @@ async function loadTokenName(secret: string, onExpired: () => void): Promise<voi
 		const { Description: description, AccessorID: id } = await readToken(secret);
 		if (token.peek() === secret) tokenName.value = description || `Token ${id.slice(0, 8)}`;
 	} catch (error) {
-		// Keep the token if the agent is merely unreachable.
+		// Only a 403 means that the token is invalid. Keep the token after other errors, or if it has been replaced since.
 		if (!(error instanceof StatusError) || error.status !== 403 || token.peek() !== secret) return;
 		logOut();
 		onExpired();

@@ -5,8 +5,8 @@ import { useRead } from "./live.ts";
 import { fetchJson } from "./request.ts";
 
 /**
- * Reads the members, keyed by name, and rereads them when `version` changes. An agent knows only the members of its own
- * datacenter.
+ * Reads the gossip members, keyed by name, and rereads them when `refreshKey` changes. Returns undefined while the page
+ * shows another datacenter, because an agent knows only the members of its own.
  */
 export function useMembers(version: unknown): ReadonlyMap<string, AgentMember> | undefined {
 	return useRead(
@@ -19,13 +19,15 @@ export function useMembers(version: unknown): ReadonlyMap<string, AgentMember> |
 	);
 }
 
+/** Returns whether a member is a server. As in Consul, servers have the role `consul`. */
 export function isServer(member: AgentMember | undefined): boolean {
 	return member?.Tags["role"] === "consul";
 }
 
 /**
- * Returns a member's software version: `disco 0.3.0` or `Consul 1.14.4`. disco's `build` tag begins with the API
- * version that it implements.
+ * Returns a member's software version: `disco 0.3.0` or `Consul 1.14.4`. The `build` tag of a disco member is
+ * `API_VERSION:VERSION:disco`, or only `API_VERSION:disco` in disco 0.1.0. In Consul, the tag begins with Consul's
+ * version.
  */
 export function describeVersion(member: AgentMember | undefined): string {
 	const [apiVersion, discoVersion, name] = member?.Tags["build"]?.split(":") ?? [];

@@ -11,7 +11,7 @@ interface Overview {
 
 /** Number of changes to read. The page groups them and shows the newest groups. */
 const changesMax = 100;
-/** The minimum time between reads, so that a large, busy datacenter is not asked for all its nodes too often. */
+/** The minimum time between reads. Each read lists all nodes, which is expensive in a large, busy datacenter. */
 const pauseMs = 2_000;
 
 let lastReadMs = 0;

@@ -20,14 +20,17 @@ const batchSizeMax = 64;
 
 const readOnlyRefusal = signal(settings.readOnly);
 const allowed = signal(undefined);
+/** Caches the result of each permission check: the reason for the denial, or undefined. */
 const refusals = new BoundedMap<string, Signal<string | undefined>>({ entriesMax: cacheSizeMax });
+/** The permissions that still have to be checked. Those requested during one render are sent to the agent together. */
 let pending: Permission[] = [];
 
 loginGeneration.subscribe(() => refusals.clear());
 
 /**
- * Returns the reason why the user may not do something, or undefined if they may. Pass the value to `Button` as
- * `refusal`. The action counts as allowed until the server responds; the server enforces the permission in any case.
+ * Returns a signal with the reason why the user may not do something, or with undefined if they may. Pass its value to
+ * `Button` as `denial`. The action counts as allowed until the agent responds, which is safe because the agent enforces
+ * the permission anyway.
  */
 export function refusalFor(permission: Permission): ReadonlySignal<string | undefined> {
 	if (settings.readOnly !== "" && permission.Access === "write") return readOnlyRefusal;
@@ -45,7 +48,8 @@ export function refusalFor(permission: Permission): ReadonlySignal<string | unde
 }
 
 /**
- * Includes the datacenter, because each one may decide differently. The server omits an empty name from its response.
+ * Returns the cache key for a permission. The key includes the datacenter, because a token's permissions can differ
+ * between datacenters. A missing name equals an empty one, because the agent omits empty names from its response.
  */
 function cacheKey({ Resource: resource, Access: access, Segment: name = "" }: Permission, datacenter: string): string {
 	return `${datacenter}:${resource}:${access}:${name}`;
@@ -70,8 +74,8 @@ async function checkBatch(permissions: readonly Permission[]): Promise<void> {
 			if (refusal !== undefined && !isAllowed) refusal.value = describeMissing(permission);
 		}
 	} catch {
-		// The page stays usable, because the server checks each action anyway. Drop the entries so that they are checked
-		// again.
+		// Leave the actions enabled, because the agent checks each one anyway. Drop the cache entries, so that the
+		// permissions are checked again on the next render.
 		for (const permission of permissions) refusals.delete(cacheKey(permission, datacenter));
 	}
 }

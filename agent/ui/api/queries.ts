@@ -25,7 +25,8 @@ export async function saveQuery(query: PreparedQuery): Promise<string> {
 }
 
 /**
- * Deletes a query and returns its current definition, so that it can be recreated. The page's own copy may be outdated.
+ * Deletes a query and returns its definition, so that the deletion can be undone. The definition is read first, because
+ * the page's copy may be outdated.
  */
 export async function deleteQuery(id: string): Promise<PreparedQuery> {
 	const { value } = await fetchJson<readonly PreparedQuery[]>(`v1/query/${id}`, AbortSignal.timeout(timeoutMs));
@@ -43,8 +44,8 @@ export interface QueryTestResult {
 }
 
 /**
- * Executes a query over HTTP, and over DNS by its name. `near` is a node, `_agent`, `_ip`, or empty to use the query's
- * own setting.
+ * Executes a query twice: over HTTP by `idOrName`, and over DNS by `name`. `near` is a node name, `_agent`, `_ip`, or
+ * empty to use the query's own setting.
  */
 export async function tryQuery(idOrName: string, name: string, near: string): Promise<QueryTestResult> {
 	const signal = AbortSignal.timeout(timeoutMs);

@@ -18,7 +18,8 @@ export class StatusError extends Error {
 /** Returns the message to show to the user for a failed request. */
 export function describeError(error: unknown): string {
 	if (error instanceof StatusError) return error.message;
-	// Browsers explain neither why a connection failed nor that a request took too long.
+	// Browsers report a failed connection as a `TypeError` and a timeout as a `DOMException`, both with unhelpful
+	// messages.
 	if (error instanceof TypeError || error instanceof DOMException) return "The agent did not respond.";
 	return error instanceof Error ? error.message : String(error);
 }
@@ -49,8 +50,8 @@ export function isPartial({ headers }: Response): boolean {
 }
 
 /**
- * Sends a write request and returns the response body. Use POST only for Consul endpoints that accept no other method,
- * because forms on other sites can send it too.
+ * Sends a write request and returns the response body. Use POST only where the endpoint accepts no other method. A form
+ * on another site can send a POST but not a PUT or DELETE, so those two are safer against cross-site request forgery.
  */
 export async function sendWrite(method: "PUT" | "DELETE" | "POST", path: string, body?: BodyInit): Promise<string> {
 	const response = await request(
@@ -63,8 +64,9 @@ export async function sendWrite(method: "PUT" | "DELETE" | "POST", path: string,
 }
 
 /**
- * Sends a request with the current token to the datacenter that the page shows. `X-Disco-Client` keeps the UI out of
- * the "Used by" lists. Throws `StatusError` on an error status.
+ * Sends a request with the current token to the datacenter that the page shows. Throws `StatusError` on an error
+ * status. The `X-Disco-Client` header identifies the UI, so that the agent does not list it under "Used by" as a
+ * consumer of what it reads.
  */
 export async function request(
 	path: string,

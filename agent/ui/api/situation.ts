@@ -9,14 +9,14 @@ import { useLiveList } from "./live-list.ts";
 import { fetchJson, type JsonResponse } from "./request.ts";
 import { isAnonymous } from "./token.ts";
 
-// The data that every page needs for the navigation, the alarm and the tab title. It is read once and shared by all
-// pages.
+// The data that every page needs for the navigation, the alarm banner and the tab title. `StatusLoader` reads it once
+// for all pages. The "verdict" is the agent's assessment of the datacenter: its overall status and its problems.
 
 export const liveServices = signal<Live<readonly BriefServiceSummary[]>>(notLoaded);
 export const liveServers = signal<Live<AutopilotState>>(notLoaded);
 export const liveVerdict = signal<Live<Verdict>>(notLoaded);
 
-/** Undefined while the status cannot be read, because an old status may be wrong. */
+/** The current verdict. It is undefined after a failed read, because an outdated status would be misleading. */
 export const verdict = computed(() => (liveVerdict.value.failure === undefined ? liveVerdict.value.value : undefined));
 export const problems = computed(() => verdict.value?.Problems ?? []);
 
@@ -42,8 +42,8 @@ const statusStates = { ok: "passing", unknown: "none", warning: "warning", failu
 export const headline = computed((): { readonly state: State; readonly text: string } => {
 	if (verdict.value === undefined) return { state: "none", text: "Status unknown" };
 	const { Status, Headline, Counts } = verdict.value;
-	if (Status !== "unknown" || Counts["token-limited"] === undefined)
-		return { state: statusStates[Status], text: Headline };
+	const isLimitedByToken = Status === "unknown" && Counts["token-limited"] !== undefined;
+	if (!isLimitedByToken) return { state: statusStates[Status], text: Headline };
 
 	return {
 		state: "none",
@@ -54,6 +54,7 @@ export const headline = computed((): { readonly state: State; readonly text: str
 /** The status is polled more often than other data, because every page shows it. */
 const verdictPollMs = 1_500;
 
+/** Reads the verdict. It counts as partial if the agent reports that the token may not see everything. */
 async function readVerdict(ended: AbortSignal): Promise<JsonResponse<Verdict>> {
 	const response = await fetchJson<Verdict>(paths.verdict, ended);
 	return { ...response, isPartial: response.value.Counts["token-limited"] !== undefined };
@@ -65,7 +66,10 @@ const paths = {
 	servers: "v1/operator/autopilot/state?lost",
 } as const;
 
-/** A hidden tab keeps no connection open, but still polls so that its title does not show an old status. */
+/**
+ * The polling interval in a hidden tab. Such a tab keeps no stream open, but still polls so that the status in its
+ * title stays current.
+ */
 const hiddenPollMs = 60_000;
 
 async function refreshVerdict(ended: AbortSignal): Promise<void> {
@@ -78,7 +82,8 @@ async function refreshVerdict(ended: AbortSignal): Promise<void> {
 }
 
 /**
- * Keeps the signals in this file current. Give it a `key`, so that it restarts when the token or datacenter changes.
+ * Keeps the signals in this file up to date, and renders nothing. Give it a `key` that changes with the token and the
+ * datacenter, so that it starts over when they change.
  */
 export function StatusLoader() {
 	const live = useLiveList<BriefServiceSummary>(paths.services, ({ Name }) => Name).value;
@@ -90,6 +95,7 @@ export function StatusLoader() {
 	useShared(liveServers, servers);
 	useShared(interruption, live.failure);
 
+	// Record a sample of the request rate for each new verdict.
 	useLayoutEffect(() => {
 		const rate = sumTraffic(routes.peek()).RequestsPerSecond;
 		rates.value = polledVerdict.value === undefined ? [] : [...rates.peek(), rate].slice(-ratesMax);
@@ -97,17 +103,18 @@ export function StatusLoader() {
 
 	useEffect(() => {
 		if (isVisible.value) return;
-		const ended = new AbortController();
-		const timer = setInterval(() => void refreshVerdict(ended.signal), hiddenPollMs);
+		const controller = new AbortController();
+		const timer = setInterval(() => void refreshVerdict(controller.signal), hiddenPollMs);
 		return () => {
 			clearInterval(timer);
-			ended.abort();
+			controller.abort();
 		};
 	}, [isVisible.value]);
 
 	return null;
 }
 
+/** Copies a value into a signal that other components read. */
 function useShared<T>(shared: Signal<T>, value: T): void {
 	useLayoutEffect(() => {
 		shared.value = value;

@@ -26,7 +26,7 @@ export function chooseRange(value: string): void {
 
 export async function readTimeline(query: TimelineQuery, signal: AbortSignal): Promise<Page<Timeline>> {
 	const { value, index, isPartial } = await fetchJson<Timeline>(timelinePath(query), signal);
-	// One entry is enough to notice a change.
+	// The stream serves only to detect changes, so watching the newest entry is enough.
 	const { since: _, ...rest } = query;
 	return { value, isPartial, watched: { path: timelinePath({ ...rest, limit: "1" }), index } };
 }

@@ -4,8 +4,8 @@ import { settings } from "../settings.ts";
 const storageKey = "disco-token";
 
 /**
- * `disco ui` passes the token in the URL fragment, which browsers never send. Remove it, so that it is not copied along
- * with the URL.
+ * `disco ui` passes the token in the URL fragment, which browsers never send to a server. The fragment is removed right
+ * away, so that the user does not share the token by copying the URL.
  */
 const tokenFromUrl = new URLSearchParams(location.hash.slice(1)).get("token") ?? "";
 if (tokenFromUrl !== "") {
@@ -16,7 +16,7 @@ if (tokenFromUrl !== "") {
 /** The token that requests send. Empty without a login. */
 export const token = signal(sessionStorage.getItem(storageKey) ?? localStorage.getItem(storageKey) ?? "");
 
-/** Stores the token for this tab only, or permanently in this browser if `forever` is set. */
+/** Stores the token for this tab only, or permanently in this browser if `isPersistent` is set. */
 export function logIn(secret: string, forever: boolean): void {
 	logOut();
 	(forever ? localStorage : sessionStorage).setItem(storageKey, secret);
@@ -36,8 +36,8 @@ token.subscribe(() => {
 });
 
 /**
- * Returns whether logging in may reveal more. The agent does not tell anonymous clients whether entries were filtered
- * out.
+ * Returns whether ACLs are enabled and the user is not logged in. Pages must then assume that entries may be missing,
+ * because the agent does not report to anonymous clients whether it has filtered any out.
  */
 export function isAnonymous(): boolean {
 	return settings.acls && token.value === "";

@@ -5,10 +5,13 @@ import { interruption, isVisible } from "./live.ts";
 /** Whether the agent was upgraded and now serves a newer UI than this tab runs. */
 export const isOutdated = signal(false);
 
-/** The script's file name contains a hash of its content, so it identifies the version. */
+/** The URL of the main script. Its file name contains a hash of its content, so it identifies the version of the UI. */
 const script = document.querySelector("script[src]")?.getAttribute("src") ?? "";
 
-/** Checks for a newer UI after each interruption, and reloads an outdated tab once it is hidden. */
+/**
+ * Checks for a newer UI whenever the connection to the agent is restored, because the agent may have been upgraded in
+ * the meantime. Reloads an outdated tab once it is hidden, unless that would lose the user's input.
+ */
 export function followVersion(): void {
 	let wasInterrupted = false;
 	effect(() => {
@@ -22,6 +25,7 @@ export function followVersion(): void {
 	});
 }
 
+/** Fetches the start page, and marks this tab as outdated if that page no longer loads the same script. */
 async function checkVersion(): Promise<void> {
 	try {
 		const response = await fetch(linkTo(""), { signal: AbortSignal.timeout(10_000) });

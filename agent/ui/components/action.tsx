@@ -10,7 +10,7 @@ export interface Action {
 	readonly title: string;
 	/**
 	 * Describes what will happen: "Takes web-3 out of service. 11 of 12 instances remain." It may be a component that
-	 * fetches the numbers.
+	 * fetches such numbers itself.
 	 */
 	readonly effect: ComponentChildren;
 	/** The verb on the button, such as "Delete". */
@@ -19,7 +19,9 @@ export interface Action {
 	readonly typed?: string | undefined;
 	/** An input field to show, such as the reason for maintenance. */
 	readonly field?: { readonly label: string; readonly initial?: string } | undefined;
-	/** Performs the action. If this fails, the dialog stays open and shows the error. */
+	/**
+	 * Performs the action. `text` is the content of `field`. If this fails, the dialog stays open and shows the error.
+	 */
 	readonly run: (text: string) => Promise<void>;
 }
 

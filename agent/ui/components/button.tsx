@@ -6,8 +6,8 @@ interface ButtonProps {
 	/** Performs the action. Omit it for a form's submit button. */
 	readonly onClick?: () => void;
 	/**
-	 * The reason why the button is disabled (see `refusalFor`), or undefined. A disabled button stays visible and
-	 * focusable, and shows the reason in its tooltip and when it is pressed.
+	 * The reason why the button is disabled (see `denialFor`), or undefined if it is enabled. A disabled button stays
+	 * visible and focusable, and shows the reason in its tooltip and when it is pressed.
 	 */
 	readonly refusal?: string | undefined;
 	/** The name for screen readers, if the text alone is not clear. */
@@ -38,10 +38,11 @@ export function Button({
 		notify(refusal);
 	};
 
+	const variant = isPrimary ? "primary" : isDanger ? "plain danger" : "";
 	return (
 		<button
 			type={onClick === undefined ? "submit" : "button"}
-			class={`${isPrimary ? "primary" : isDanger ? "plain danger" : ""} ${isSmall ? "small" : ""}`}
+			class={`${variant} ${isSmall ? "small" : ""}`}
 			aria-disabled={refusal !== undefined}
 			aria-keyshortcuts={shortcut}
 			aria-label={label}

@@ -1,6 +1,8 @@
 import { diffLists } from "./compare.ts";
 
-/** A line of a diff. `gap` stands for omitted lines. */
+/**
+ * A line of a diff. `same` is an unchanged line that is shown as context, and `gap` stands for omitted unchanged lines.
+ */
 export interface ChangedLine {
 	readonly kind: "same" | "added" | "removed" | "gap";
 	readonly text: string;
@@ -8,8 +10,9 @@ export interface ChangedLine {
 
 /** Number of unchanged lines that are shown before and after a change. */
 const contextLines = 3;
-/** Longer lines are truncated, and lines beyond `linesMax` are omitted. */
+/** Lines longer than this are truncated. */
 const lineLengthMax = 2_000;
+/** A diff is cut off after this many lines. */
 const linesMax = 2_000;
 /** Number of unchanged characters that are shown before the first difference in a truncated line. */
 const sameLengthMax = 80;
@@ -32,20 +35,24 @@ export function changedLines(before: string, after: string): readonly ChangedLin
 	const old = splitLines(before);
 	const next = splitLines(after);
 	const lines: ChangedLine[] = [];
+	// The index of the first old line after the previous change.
 	let position = 0;
 
 	for (const { from, to, newFrom, newTo } of diffLists(old, next)) {
 		const removed = old.slice(from, to);
 		const added = next.slice(newFrom, newTo);
 
+		// Of the unchanged lines before this change, show those that follow the previous change and those that lead up to
+		// this one. Any lines in between become a gap.
 		const end = lines.length === 0 ? 0 : Math.min(from, position + contextLines);
 		const start = Math.max(end, from - contextLines);
-		lines.push(...old.slice(position, end).map((text) => toChangedLine("same", text, false)));
+		lines.push(...old.slice(position, end).map(toContextLine));
 		if (start > end) lines.push({ kind: "gap", text: "" });
 
+		// If only whitespace has changed, the lines would look the same unless it is made visible.
 		const isOnlySpace = withoutSpace(removed) === withoutSpace(added);
 		lines.push(
-			...old.slice(start, from).map((text) => toChangedLine("same", text, false)),
+			...old.slice(start, from).map(toContextLine),
 			...removed.map((text, at) => toChangedLine("removed", skipCommonPrefix(text, added[at]), isOnlySpace)),
 			...added.map((text, at) => toChangedLine("added", skipCommonPrefix(text, removed[at]), isOnlySpace)),
 		);
@@ -53,10 +60,15 @@ export function changedLines(before: string, after: string): readonly ChangedLin
 	}
 
 	if (lines.length === 0) return lines;
-	const rest = old.slice(position, position + contextLines).map((text) => toChangedLine("same", text, false));
+	const rest = old.slice(position, position + contextLines).map(toContextLine);
 	return [...lines, ...rest].slice(0, linesMax);
 }
 
+function toContextLine(line: string): ChangedLine {
+	return toChangedLine("same", line, false);
+}
+
+/** Splits a text into lines, each of which keeps its line break. */
 function splitLines(text: string): readonly string[] {
 	return text === "" ? [] : text.split(/(?<=\n)/);
 }
@@ -72,7 +84,7 @@ function skipCommonPrefix(line: string, other = ""): string {
 	return same < lineLengthMax - sameLengthMax ? line : `…${line.slice(same - sameLengthMax)}`;
 }
 
-/** Formats a line for display. Whitespace is made visible if nothing else differs. */
+/** Formats a line for display. With `showsWhitespace`, whitespace is replaced by visible symbols. */
 function toChangedLine(kind: ChangedLine["kind"], line: string, isOnlySpace: boolean): ChangedLine {
 	const text = isOnlySpace
 		? line.replaceAll(/[ \t\r\n]/g, (space) => visibleSpaces[space] ?? "")

@@ -3,7 +3,7 @@ import { stateOfCheck } from "../health.ts";
 
 export type Check = Pick<HealthCheck, "CheckID" | "Name" | "Status"> & Partial<HealthCheck>;
 
-/** Sorts checks, worst first. An instance's own checks come before those of its node. */
+/** Sorts checks, worst first. Among checks in the same state, an instance's own come before those of its node. */
 export function worstFirst<Each extends Check>(checks: readonly Each[]): readonly Each[] {
 	return checks.toSorted(
 		(a, b) => severity[stateOfCheck(a)] - severity[stateOfCheck(b)] || Number(!a.ServiceID) - Number(!b.ServiceID),
@@ -11,10 +11,12 @@ export function worstFirst<Each extends Check>(checks: readonly Each[]): readonl
 }
 
 /**
- * Returns the display name of a check. The agent's own check is called "Serf Health Status" in the API, as in Consul.
+ * Returns the display name of a check. The API calls the agent's own check "Serf Health Status", as Consul does, but
+ * the UI shows it as "Agent".
  */
 export function checkName({ CheckID: id, Name: name }: Pick<Check, "CheckID" | "Name">): string {
-	return id === "serfHealth" ? "Agent" : isMaintenanceCheck(id) ? "Maintenance" : name || id;
+	if (id === "serfHealth") return "Agent";
+	return isMaintenanceCheck(id) ? "Maintenance" : name || id;
 }
 
 /** Shows the full output of each check below its name. */

@@ -6,8 +6,9 @@ import { Icon } from "./icon.tsx";
 interface SearchFieldProps {
 	readonly label: string;
 	readonly placeholder?: string;
+	/** The query parameter that holds the text. */
 	readonly name?: string;
-	/** Text that is not in the URL yet. */
+	/** Text to show instead of the URL's value, for a caller that delays writing it to the URL. */
 	readonly typed?: string | undefined;
 	/** If set, it is called instead of writing the text to the URL. */
 	readonly onInput?: (text: string) => void;
@@ -30,11 +31,13 @@ export function SearchField({ label, placeholder = "Filter", name = "filter", ty
 }
 
 interface ChoiceProps {
+	/** The query parameter that holds the chosen value. */
 	readonly name: string;
 	readonly label: string;
 	readonly options: readonly (readonly [value: string, text: string])[];
 }
 
+/** A drop-down list. */
 export function Choice({ name, label, options }: ChoiceProps) {
 	return (
 		<label class="select">

@@ -1,6 +1,9 @@
 import { diffArrays } from "diff/lib/diff/array.js";
 
-/** A range of the first list that is replaced by a range of the second. Ends are exclusive. */
+/**
+ * One difference between two lists: the items `from` to `to` of the old list are replaced by the items `newFrom` to
+ * `newTo` of the new one. Both ends `to` and `newTo` are exclusive.
+ */
 export interface Hunk {
 	readonly from: number;
 	readonly to: number;
@@ -19,6 +22,8 @@ export function diffLists(before: readonly string[], after: readonly string[]): 
 	let start = 0;
 	let end = before.length;
 	let newEnd = after.length;
+
+	// Skip the items that both lists have in common at the start and at the end.
 	while (start < end && start < newEnd && before[start] === after[start]) start += 1;
 	while (end > start && newEnd > start && before[end - 1] === after[newEnd - 1]) {
 		end -= 1;
@@ -29,6 +34,8 @@ export function diffLists(before: readonly string[], after: readonly string[]): 
 	const changes = diffArrays(before.slice(start, end), after.slice(start, newEnd), { maxEditLength: differencesMax });
 	if (changes === undefined) return [{ from: start, to: end, newFrom: start, newTo: newEnd }];
 
+	// Combine consecutive additions and removals into one hunk. `to` and `newTo` are the current positions in the two
+	// lists.
 	const hunks: Hunk[] = [];
 	let to = start;
 	let newTo = start;

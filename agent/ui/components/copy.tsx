@@ -25,7 +25,7 @@ export function Command({ text }: { readonly text: string }) {
 	);
 }
 
-/** Copies the selected rows of a list. */
+/** A button that copies data as JSON, such as the selected rows of a list. `value` is called when the user clicks. */
 export function CopyJson({ value }: { readonly value: () => unknown }) {
 	return (
 		<button type="button" onClick={() => void copy(JSON.stringify(value(), undefined, 2))}>
@@ -51,7 +51,7 @@ function copyViaSelection(text: string): boolean {
 	field.value = text;
 	field.className = "hidden";
 
-	// Elements outside of an open dialog cannot have the focus.
+	// While a modal dialog is open, elements outside it cannot have the focus, so the field must go inside the dialog.
 	(activeElement?.closest("dialog") ?? document.body).append(field);
 	field.select();
 	const isCopied = document.execCommand("copy");

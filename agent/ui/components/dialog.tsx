@@ -31,7 +31,7 @@ export function Dialog({ title, children, isWide = false }: DialogProps) {
 	// Open it before the next frame, so that it receives keys that are typed right away.
 	useLayoutEffect(() => dialog.current?.showModal(), []);
 	const handleClose = () => {
-		// Another dialog may already have replaced this one.
+		// Clear the current dialog only if it is still this one, because another dialog may already have replaced it.
 		if (dialog.current?.isConnected) content.value = undefined;
 	};
 

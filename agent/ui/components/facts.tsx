@@ -17,7 +17,7 @@ export function Facts({ facts }: { readonly facts: Readonly<Record<string, Compo
 	);
 }
 
-/** Renders tags as labels. If `list` is a URL, each tag links to that list, filtered by the tag. */
+/** Renders tags as labels. If `listUrl` is set, each tag links to that list page, filtered by the tag. */
 export function renderTags(tags: readonly string[], list?: string) {
 	return tags.map((tag) =>
 		list === undefined ? (

@@ -1,10 +1,14 @@
-/**
- * A form field. The value of a `check` is `on` or empty. The value of a `set` is a comma-separated list of the chosen
- * options.
- */
+/** A form field. Its value is always a string. */
 export interface Field {
 	readonly name: string;
 	readonly label: string;
+	/**
+	 * The type of control:
+	 * - `text` (the default) is a single-line input.
+	 * - `lines` is a text area.
+	 * - `check` is a checkbox, whose value is `on` or empty.
+	 * - `set` is a group of checkboxes, whose value is a comma-separated list of the chosen options.
+	 */
 	readonly kind?: "text" | "lines" | "check" | "set";
 	readonly initial?: string | undefined;
 	/** Explains what to enter. */

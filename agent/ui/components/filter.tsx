@@ -5,6 +5,7 @@ import { Choice, SearchField, Segments } from "./choices.tsx";
 import { Icon } from "./icon.tsx";
 import { Menu } from "./menu.tsx";
 
+/** The options of the State menu: the value of the `status` query parameter, and its label. */
 const states = [
 	["", "All"],
 	["problem", "Problems"],
@@ -32,6 +33,7 @@ export function FilterBar({ label, rows, hasTimes = false }: FilterBarProps) {
 		.filter((each) => each !== "")
 		.sort()
 		.slice(0, tagsMax);
+	// The chosen tag must be in the menu, even if no row has it.
 	const tags = tag === "" || known.includes(tag) ? known : [tag, ...known];
 	const problems = rows.filter(({ state }) => isProblem(state)).length;
 
@@ -65,6 +67,7 @@ export function FilterBar({ label, rows, hasTimes = false }: FilterBarProps) {
 	);
 }
 
+/** Returns whether a state is worse than healthy. Worse states have lower severity numbers. */
 function isProblem(state: State): boolean {
 	return severity[state] < severity.passing;
 }
@@ -79,11 +82,13 @@ export interface FilteredRow {
 	readonly changedAt?: number | undefined;
 }
 
-/** The values of `FilterBar`. */
+/** The settings of `FilterBar`, as read from the URL. */
 interface Filter {
 	readonly words: readonly string[];
+	/** A state, `problem` for all states worse than healthy, or empty for all rows. */
 	readonly status: string;
 	readonly tag: string;
+	/** `name`, `changed` for the latest change first, or empty for the worst state first. */
 	readonly sort: string;
 }
 
@@ -112,13 +117,16 @@ export function applyFilter<Row extends FilteredRow>(rows: readonly Row[], filte
 		.sort((a, b) => compareRows(a, b, sort) || (a.name < b.name ? -1 : 1));
 }
 
+/**
+ * Compares two rows in the chosen order. Returns 0 when sorting by name, because the caller breaks all ties by name.
+ */
 function compareRows(a: FilteredRow, b: FilteredRow, sort: string): number {
 	if (sort === "name") return 0;
 	if (sort === "changed") return (b.changedAt ?? 0) - (a.changedAt ?? 0);
 	return severity[a.state] - severity[b.state];
 }
 
-/** Returns whether the texts contain the words of the filter. */
+/** Returns whether each word of the current filter occurs in at least one of the texts. */
 export function matchesFilter(...texts: readonly string[]): boolean {
 	const all = texts.join("\n").toLowerCase();
 	return currentFilter().words.every((word) => all.includes(word));

@@ -19,7 +19,7 @@ interface FormProps {
 	readonly children?: ComponentChildren;
 }
 
-/** A form built from a list of fields. The browser keeps the input until `run` succeeds. */
+/** A form built from a list of fields. The inputs are uncontrolled, and their values are read on submission. */
 export function Form({ fields, verb, shortcut, refusal, run, children }: FormProps) {
 	const failure = useSignal("");
 	const isRunning = useSignal(false);

@@ -13,7 +13,7 @@ interface Rows<Row> {
 	/** All rows, including those that do not or no longer match the filter. */
 	readonly all: readonly Row[];
 	readonly keyOf: (row: Row) => string;
-	/** Identifies the filter and sort order. When it changes, the held order is dropped. */
+	/** Identifies the filter and sort order. When it changes, the rows are sorted again immediately. */
 	readonly view: string;
 }
 
@@ -28,7 +28,8 @@ export function useHeldOrder<Row>({ matching, all, keyOf, view }: Rows<Row>) {
 	const last = useRef({ keys: [] as readonly string[], view: "" });
 
 	const isInUse = (isPointed.value || isFocused.value) && performance.now() - activeAt.current < heldMs;
-	const rows = isInUse && last.current.view === view ? inOrder(last.current.keys, { matching, all, keyOf }) : matching;
+	const keepsOrder = isInUse && last.current.view === view;
+	const rows = keepsOrder ? inOrder(last.current.keys, { matching, all, keyOf }) : matching;
 	last.current = { keys: rows.map(keyOf), view };
 
 	const touch = () => {
@@ -52,7 +53,10 @@ export function useHeldOrder<Row>({ matching, all, keyOf, view }: Rows<Row>) {
 	};
 }
 
-/** Returns the rows with these keys that still exist, followed by new ones. */
+/**
+ * Returns the rows in the order of `keys`, followed by any new rows that match the filter. A row in `keys` is kept as
+ * long as it exists, even if it no longer matches.
+ */
 export function inOrder<Row>(
 	keys: readonly string[],
 	{ matching, all, keyOf }: Omit<Rows<Row>, "view">,

@@ -1,10 +1,12 @@
+/** Returns the SVG path of a circle with its centre at `x`, `y` and the radius `r`. */
 const ring = (x: number, y: number, r: number) =>
 	`M${x - r} ${y}a${r} ${r} 0 1 0 ${2 * r} 0a${r} ${r} 0 1 0 ${-2 * r} 0`;
 
-/** A rectangle with rounded corners. */
+/** Returns the SVG path of a rectangle with rounded corners. */
 const box = (x: number, y: number, width: number, height: number) =>
 	`M${x + 1.5} ${y}h${width - 3}q1.5 0 1.5 1.5v${height - 3}q0 1.5-1.5 1.5h${3 - width}q-1.5 0-1.5-1.5v${3 - height}q0-1.5 1.5-1.5`;
 
+/** The SVG path of each icon, on a 16 by 16 grid. */
 const paths = {
 	overview: "M1.5 8.5h3l2-5.5 3 10 2-4.5h3",
 	changes: `${ring(8, 8, 6.2)}M8 4.5V8l2.4 1.5`,
@@ -34,7 +36,7 @@ const paths = {
 
 export type IconName = keyof typeof paths;
 
-/** An icon next to a text or in a labelled button. Screen readers skip it. */
+/** A decorative icon, for use next to text or in a button with its own label. Screen readers skip it. */
 export function Icon({ name }: { readonly name: IconName }) {
 	return (
 		<svg class="icon" viewBox="0 0 16 16" aria-hidden="true">

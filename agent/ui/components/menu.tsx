@@ -63,10 +63,13 @@ function focusFirst({ currentTarget: menu, newState }: TargetedToggleEvent<HTMLE
 	if (newState === "open") menu.querySelector<HTMLElement>(itemSelector)?.focus();
 }
 
+/** Moves the focus between the menu's items with the arrow keys, wrapping around at both ends. */
 function moveFocus(event: TargetedKeyboardEvent<HTMLElement>): void {
 	const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+	// A drop-down list needs the arrow keys itself.
 	if (step === undefined || event.target instanceof HTMLSelectElement) return;
 	event.preventDefault();
+
 	const all = [...event.currentTarget.querySelectorAll<HTMLElement>(itemSelector)];
 	all.at((all.indexOf(document.activeElement as HTMLElement) + step) % all.length)?.focus();
 }

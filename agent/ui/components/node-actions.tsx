@@ -17,6 +17,7 @@ interface Node {
 	readonly Checks: Instance["Checks"];
 }
 
+/** Returns the reason why the user may not change a node, or undefined if they may. */
 function writeRefusal(node: string): string | undefined {
 	return refusalFor({ Resource: "node", Access: "write", Segment: node }).value;
 }
@@ -27,7 +28,7 @@ export function NodeActions({ node }: { readonly node: Node }) {
 	const refusal = writeRefusal(name);
 	const agent = agentStatus(checks);
 	const isInMaintenance = checks.some(({ CheckID: id }) => id === nodeMaintenanceId);
-	// Removing a failed agent from the gossip pool also requires this permission.
+	// Removing a node whose agent has failed also removes it from the gossip pool, which requires `operator:write`.
 	const forceLeaveRefusal = refusalFor({ Resource: "operator", Access: "write" }).value;
 
 	return (
@@ -58,7 +59,10 @@ export function NodeActions({ node }: { readonly node: Node }) {
 
 type SelectedNode = Pick<BriefNodeSummary, "Node" | "Status">;
 
-/** Actions for the selected nodes. Nodes that were already in maintenance stay in it if the user undoes an action. */
+/**
+ * Actions for the selected nodes. Starting maintenance skips the nodes that are already in maintenance, so that undoing
+ * the action does not end theirs.
+ */
 export function SelectedNodesActions({ nodes }: { readonly nodes: readonly SelectedNode[] }) {
 	const refusal = nodes.map(({ Node: name }) => writeRefusal(name)).find((reason) => reason !== undefined);
 	const selectNames = (isInMaintenance: boolean) =>
@@ -105,7 +109,7 @@ function askForMaintenance(names: readonly string[], services: readonly string[]
 		run: async (reason) => {
 			const set = (enable: boolean) => runForEach(names, (name) => setMaintenance(name, "", enable, reason));
 			await set(true);
-			notify(`${subject} is in maintenance.`, () => set(false));
+			notify(`Maintenance started for ${subject}.`, () => set(false));
 		},
 	});
 }

@@ -29,7 +29,7 @@ function close(): void {
 	currentNotice.value = undefined;
 }
 
-/** Renders the current notice. Apart from the connection status, this is the page's only polite live region. */
+/** Renders the current notice in an ARIA live region, so that screen readers announce it. */
 export function Notices() {
 	const notice = currentNotice.value;
 	const undo = async () => {

@@ -26,6 +26,8 @@ export function Heading({ text, tab }: HeadingProps) {
 	useEffect(() => {
 		document.title = `${title} · disco`;
 	}, [title]);
+
+	// A page that sets `tab` may change its heading without a navigation, so it takes the focus only when it is mounted.
 	useEffect(() => {
 		const isTyping = document.activeElement instanceof HTMLInputElement;
 		if (navigationCount.peek() > 0 && !isTyping) heading.current?.focus({ preventScroll: true });
@@ -49,6 +51,7 @@ interface TitleProps {
 	readonly children?: ComponentChildren;
 }
 
+/** The header of a page: its heading, with optional breadcrumbs, badge, description and actions. */
 export function Title({ text, before, badge, about, children }: TitleProps) {
 	return (
 		<div class="title">
@@ -89,7 +92,10 @@ interface LoadedProps<T> {
 	readonly children: (value: T) => ComponentChildren;
 }
 
-/** Shows data with a notice about any failure or hidden entries. Shows a skeleton until the data arrives. */
+/**
+ * Renders `children` with the data, below at most one notice: a denied permission, another failure, or entries that
+ * ACLs may have hidden. Shows a skeleton until the data arrives.
+ */
 export function Loaded<T>({ live: { value, failure, readAt, isPartial }, children }: LoadedProps<T>) {
 	return (
 		<>

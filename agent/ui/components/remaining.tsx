@@ -10,12 +10,14 @@ interface RemainingProps {
 	readonly isAffected: (instance: Instance) => boolean;
 }
 
-/** Each service takes one request to count, and the dialog has room to list only a few. */
+/** Maximum number of services whose instances are counted. Each service takes one request. */
 const countedMax = 200;
+/** Maximum number of services that the dialog lists. */
 const shownMax = 10;
 
 /** Shows how many instances of each service will still work after an action, the most affected service first. */
 export function Remaining({ services, isAffected }: RemainingProps) {
+	// The result is undefined while counting, and an error message if counting failed.
 	const counted = useRead(() => countAll({ services, isAffected }).catch(describeError), []);
 
 	if (services.length === 0) return null;
@@ -37,7 +39,10 @@ export function Remaining({ services, isAffected }: RemainingProps) {
 	);
 }
 
-/** Counts the instances that would remain. Those that are already down do not count. */
+/**
+ * Counts the instances of each service (`all`), and those that would still work after the action (`left`). An instance
+ * that is already down does not count as working.
+ */
 async function countAll({ services, isAffected }: RemainingProps) {
 	const works = ({ Checks: checks }: Instance) => checks.every(({ Status: status }) => status !== "critical");
 	const counts: { service: string; left: number; all: number }[] = [];
@@ -46,5 +51,7 @@ async function countAll({ services, isAffected }: RemainingProps) {
 		const left = instances.filter((each) => works(each) && !isAffected(each)).length;
 		counts.push({ service, left, all: instances.length });
 	});
+
+	// Sort by the fraction `left / all`, then by name. Cross-multiplying avoids a division by zero.
 	return counts.sort((a, b) => a.left * b.all - b.left * a.all || (a.service < b.service ? -1 : 1));
 }

@@ -19,6 +19,7 @@ interface RowsProps<Row> {
 	readonly children: (row: Row, attributes: RowAttributes) => JSX.Element;
 }
 
+/** The attributes of a row's `<tr>`: its position for screen readers, its index in the list, and its key. */
 export interface RowAttributes {
 	readonly "aria-rowindex": number;
 	readonly "data-at": number;
@@ -26,9 +27,9 @@ export interface RowAttributes {
 }
 
 /**
- * The body of a long table. Only the rows near the viewport are rendered. Gaps replace the others, which all have the
- * same height. The focused row is always rendered, so that keyboard navigation continues from there. Give the table an
- * `aria-rowcount`.
+ * The body of a long table (virtual scrolling). Only the rows near the viewport are rendered. Each run of other rows is
+ * replaced by a spacer, whose height can be calculated because all collapsed rows have the same height. The focused row
+ * is always rendered, so that keyboard navigation continues from there. The table needs an `aria-rowcount`.
  */
 export function Rows<Row>({ rows, keyOf, isOpen = () => false, children }: RowsProps<Row>) {
 	const body = useRef<HTMLTableSectionElement>(null);
@@ -46,12 +47,11 @@ export function Rows<Row>({ rows, keyOf, isOpen = () => false, children }: RowsP
 			const { blocks, rowHeight } = measureBlocks(body.current);
 			const visibleRange = findVisibleRange(blocks, -marginPx, innerHeight + marginPx);
 			if (rowHeight > 0) height.value = rowHeight;
-			if (
-				visibleRange === undefined ||
-				(visibleRange.first === range.peek().first && visibleRange.end === range.peek().end)
-			)
-				return;
-			range.value = visibleRange;
+
+			// Set the range only if it has changed, because a new object would cause a render.
+			if (visibleRange === undefined) return;
+			if (visibleRange.first !== range.peek().first || visibleRange.end !== range.peek().end)
+				range.value = visibleRange;
 		};
 
 		const scheduleMeasure = () => {
@@ -69,6 +69,7 @@ export function Rows<Row>({ rows, keyOf, isOpen = () => false, children }: RowsP
 		};
 	}, [isLong, rows.length]);
 
+	// Focused and expanded rows are rendered even if they are outside the range.
 	const isKept = (at: number) => {
 		const row = rows[at];
 		return row !== undefined && ((focused.value !== "" && keyOf(row) === focused.value) || isOpen(row));
@@ -90,6 +91,8 @@ export function Rows<Row>({ rows, keyOf, isOpen = () => false, children }: RowsP
 					return <Gap key={`gap ${at}`} data-at={at} data-count={count} height={count * height.value} />;
 
 				const key = keyOf(row);
+
+				// `aria-rowindex` starts at 1, and the header is the first row.
 				return (
 					<Fragment key={key}>{children(row, { "aria-rowindex": at + 2, "data-at": at, "data-key": key })}</Fragment>
 				);
@@ -105,8 +108,8 @@ interface GapProps {
 }
 
 /**
- * Takes up the height of the rows that are not rendered. Screen readers get their number from the table's
- * `aria-rowcount`.
+ * A spacer with the height of the rows that are not rendered. Screen readers skip it, and get the total number of rows
+ * from the table's `aria-rowcount`.
  */
 function Gap({ height, ...position }: GapProps) {
 	return <tr {...position} {...invisible} class="gap" style={{ height: `${height}px` }} />;
@@ -120,6 +123,7 @@ function measureBlocks(body: HTMLTableSectionElement | null) {
 	const blocks = [...(body?.querySelectorAll<HTMLElement>("[data-at]") ?? [])].map((element) => {
 		const { top, bottom } = element.getBoundingClientRect();
 		const { at, count } = element.dataset;
+		// Only gaps have a count, so this is a row.
 		if (count === undefined) rowHeight ||= bottom - top;
 		return { at: Number(at), count: Number(count ?? 1), top, bottom };
 	});

@@ -66,7 +66,7 @@ export function Masked() {
 
 interface RevealButtonProps {
 	readonly isShown: boolean;
-	/** Screen readers announce the button as "Show {what} of {of}". */
+	/** `what` and `of` form the label for screen readers, such as "Show value of app/port". */
 	readonly what: string;
 	readonly of: string;
 	readonly onClick: () => void;

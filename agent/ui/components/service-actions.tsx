@@ -26,6 +26,7 @@ function instanceName({ Service: { ID }, Node: { Node } }: Instance): string {
 	return shortInstanceName({ ID, Node });
 }
 
+/** Returns the reason why the user may not change a service, or undefined if they may. */
 function writeRefusal(service: string): string | undefined {
 	return refusalFor({ Resource: "service", Access: "write", Segment: service }).value;
 }
@@ -95,6 +96,7 @@ function askForMaintenance(names: readonly string[]): void {
 		verb: "Start maintenance",
 		run: async (reason) => {
 			const instances = await readAll(names);
+			// Skip the instances that are already in maintenance, so that undoing this action does not end theirs.
 			await startMaintenance(
 				instances.filter((each) => !isInMaintenance(each)),
 				reason,
@@ -108,7 +110,7 @@ async function startMaintenance(instances: readonly Instance[], reason: string, 
 	const set = (enable: boolean) =>
 		runForEach(instances, ({ Node: { Node: node }, Service: { ID: id } }) => setMaintenance(node, id, enable, reason));
 	await set(true);
-	notify(`${subject} is in maintenance.`, () => set(false));
+	notify(`Maintenance started for ${subject}.`, () => set(false));
 }
 
 async function readAll(services: readonly string[]): Promise<readonly Instance[]> {
@@ -180,6 +182,7 @@ export function InstanceActions({
 	);
 }
 
+/** Shows how many instances of the service will still work without this one. */
 function RemainingWithout({ instance }: { readonly instance: Instance }) {
 	return <Remaining services={[instance.Service.Service]} isAffected={(other) => isSame(other, instance)} />;
 }
@@ -219,7 +222,7 @@ function askToDrain(instance: Instance): void {
 		verb: "Drain",
 		run: async (time) => {
 			await drain(node, id, time);
-			notify(`${name} gets no new clients.`, () => setMaintenance(node, id, false));
+			notify(`${name} is draining.`, () => setMaintenance(node, id, false));
 		},
 	});
 }
@@ -228,8 +231,9 @@ function askToDeregister(instance: Instance): void {
 	const { ID: id } = instance.Service;
 	const { Node: node } = instance.Node;
 	const name = instanceName(instance);
+	// The effect depends on the status of the node's agent.
 	const effects = {
-		alive: `Removes ${name} and its checks from the agent on ${node}. It returns if it is registered again.`,
+		alive: `Removes ${name} and its checks from the agent on ${node}. The instance can be registered again.`,
 		failed: `Removes ${name} from the catalog, because the agent on ${node} has failed. If the agent returns, it registers the instance again.`,
 		none: `Removes ${name} from the catalog. The program that registered it may do so again.`,
 	};

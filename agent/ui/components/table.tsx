@@ -12,8 +12,9 @@ export interface Column<Row> {
 	/** In pixels or as a percentage. Columns without a width share the rest. */
 	readonly width?: number | string;
 	/**
-	 * The CSS classes of the cells. On a phone, a cell is placed `beside` the name, `below` it, or `after` the cell below
-	 * it; all other cells are hidden. `end` aligns a cell to the right.
+	 * The CSS classes of the cells. `end` aligns a cell to the right. On a phone, each row has two lines, and a cell is
+	 * hidden unless it has one of these classes: `beside` (next to the name), `below` (under the name), or `after` (next
+	 * to the `below` cell).
 	 */
 	readonly class?: string;
 	readonly cell: (row: Row) => ComponentChildren;
@@ -41,6 +42,7 @@ export interface TableProps<Row> {
 	readonly children?: ComponentChildren;
 }
 
+/** Adds a key to a set, or removes it if it is already there. */
 export function toggle(keys: Keys, key: string): void {
 	const next = new Set(keys.value);
 	if (!next.delete(key)) next.add(key);
@@ -157,7 +159,10 @@ export function Table<Row>(props: TableProps<Row>) {
 	);
 }
 
-/** Makes the whole row act like its main link or button, unless the user clicked another control or selected text. */
+/**
+ * Handles a click on a row by clicking its main link or button, which is marked with `data-row`. Does nothing if the
+ * user clicked another control or selected text.
+ */
 function openRow({ target, currentTarget }: TargetedMouseEvent<HTMLElement>): void {
 	if ((target as Element).closest("a, button, .pick") !== null || getSelection()?.type === "Range") return;
 	currentTarget.querySelector<HTMLElement>("[data-row]")?.click();

@@ -16,6 +16,7 @@ export function showText(title: string, text: string): void {
 	);
 }
 
+/** A button that shows an object's definition as JSON in a dialog. */
 export function JsonButton({
 	name,
 	value,

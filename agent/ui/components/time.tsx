@@ -21,8 +21,10 @@ const exact = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium", timeStyle:
 export function formatTime(moment: Moment): string {
 	const [date, today] = [new Date(moment), new Date()];
 	if (Number.isNaN(date.getTime())) return "";
+
 	const year = date.getFullYear() === today.getFullYear() ? "" : ` ${date.getFullYear()}`;
-	return `${date.toDateString() === today.toDateString() ? "" : `${day.format(date)}${year} `}${timeOfDay.format(date)}`;
+	const datePrefix = date.toDateString() === today.toDateString() ? "" : `${day.format(date)}${year} `;
+	return datePrefix + timeOfDay.format(date);
 }
 
 export function formatExactTime(moment: Moment): string {
@@ -31,6 +33,7 @@ export function formatExactTime(moment: Moment): string {
 
 /** Formats how long ago something happened: `4 min`, `2 h`. */
 export function formatAge(moment: Moment): string {
+	// Reading `now` makes the calling component render again every minute. `Date.now()` is the more exact of the two.
 	const minutes = Math.floor((Math.max(now.value, Date.now()) - new Date(moment).getTime()) / minuteMs);
 	if (minutes >= 48 * 60) return `${Math.floor(minutes / (24 * 60))} days`;
 	return minutes >= 60 ? `${Math.floor(minutes / 60)} h` : minutes >= 1 ? `${minutes} min` : "< 1 min";
@@ -42,6 +45,7 @@ export function formatAge(moment: Moment): string {
  */
 export function Time({ at, isAge }: { readonly at: Moment | undefined; readonly isAge?: boolean }) {
 	const date = new Date(at ?? "");
+	// The negated comparison also catches an invalid date, whose time is NaN.
 	if (!(date.getTime() > 0)) return null;
 	return (
 		<time dateTime={date.toISOString()} title={formatExactTime(date)}>

@@ -10,19 +10,25 @@ import { Segments } from "./choices.tsx";
 import { Reason, stateWords } from "./state.tsx";
 import { formatAge, formatTime, now } from "./time.tsx";
 
+// Draws the health history of an instance or check as a row of bars, each of which covers a few minutes. The page calls
+// `useTimelineHistory` once to load the changes, and all components in this file share the result.
+
 type Checks = Parameters<typeof buildSpans>[0];
 
 interface History {
 	readonly entries: readonly TimelineEntry[];
 	readonly readAtMs: number;
-	/** Nothing is known about the time before this. */
+	/** The start of the period that the entries cover. Earlier states are unknown. */
 	readonly knownFromMs: number;
 }
 
 /** The changes that the bars on the page show. */
 const loadedHistory = signal<History | undefined>(undefined);
 
-/** The most entries that the agent returns in one response. If there are more changes, the bars start later. */
+/**
+ * The maximum number of entries that the agent returns in one response. If there are more, only the newest are read,
+ * and the oldest bars show no data.
+ */
 const changesMax = 1000;
 const minuteMs = 60_000;
 
@@ -47,6 +53,7 @@ export function useTimelineHistory(kind: "service" | "node", name: string, check
 		return () => controller.abort();
 	}, [kind, name, minutes, statuses]);
 
+	// Clear the history when the user leaves the page, so that the next page does not draw it.
 	useEffect(
 		() => () => {
 			loadedHistory.value = undefined;
@@ -57,6 +64,8 @@ export function useTimelineHistory(kind: "service" | "node", name: string, check
 
 function toHistory({ HistorySince: since, Next: next, Entries: entries }: Timeline, minutes: number): History {
 	const readAtMs = Date.now();
+	// If the response was truncated, it covers only the time since its oldest entry. Otherwise, it covers everything
+	// since the agent began to record changes.
 	const known = next === undefined ? since : entries.at(-1)?.Time;
 	const knownFromMs = Math.max(readAtMs - minutes * minuteMs, known === undefined ? readAtMs : Date.parse(known));
 	return { entries, readAtMs, knownFromMs };
@@ -67,7 +76,10 @@ export function loadedChanges(): readonly TimelineEntry[] {
 	return loadedHistory.value?.entries ?? [];
 }
 
-/** Returns the states of some checks over time, oldest first. `isOwn` selects the changes that belong to them. */
+/**
+ * Returns the states of some checks over time, oldest first. `isRelevant` selects the changes that belong to these
+ * checks.
+ */
 export function spansForChecks(checks: Checks, isOwn: (entry: TimelineEntry) => boolean): readonly Span[] {
 	const history = loadedHistory.value;
 	if (history === undefined) return [];
@@ -109,23 +121,26 @@ const problems = { critical: "a failure", warning: "a warning", maintenance: "ma
 
 /** Shows the current state or its cause, and how long it has lasted: `Healthy for 38 min, after maintenance`. */
 export function CurrentState({ state, checks, spans }: CurrentStateProps) {
+	// Find the last span with a different state. If the history does not end in the current state, it is out of date, and
+	// the duration is unknown.
 	const before = spans.at(-1)?.state === state ? spans.findLast((span) => span.state !== state) : undefined;
-	const since = before === undefined ? "" : ` for ${formatAge(before.toMs)}`;
+	const duration = before === undefined ? "" : ` for ${formatAge(before.toMs)}`;
 
 	if (state !== "passing" && state !== "none") {
 		return (
 			<>
 				<Reason state={state} text={worstReason(checks)} />
-				{since}
+				{duration}
 			</>
 		);
 	}
 
+	// Mention the previous state only if it was a problem.
 	const after =
 		before?.state === undefined || before.state === "passing" || before.state === "none"
 			? ""
 			: `, after ${problems[before.state]}`;
-	return <>{stateWords[state] + since + after}</>;
+	return <>{stateWords[state] + duration + after}</>;
 }
 
 export function Legend() {
@@ -146,7 +161,8 @@ export function Legend() {
 
 /**
  * Returns the time range of the bars. It normally ends now, because the page rereads the changes whenever the status of
- * a check changes. If the connection is lost, it ends at that moment.
+ * a check changes, so the last state still applies. While the connection is lost, the range ends at the time when it
+ * was lost.
  */
 function timeRange({ readAtMs }: History): Range {
 	const toMs = Math.max(readAtMs, interruption.value?.since.getTime() ?? now.value);

@@ -38,6 +38,10 @@ function List({ of }: { readonly of: Subject }) {
 	);
 }
 
+/**
+ * The row for one program, which combines its uses on all hosts. It shows the files that the program writes, or else
+ * the DNS names that it looked up, or else the requests that it watches.
+ */
 function Program({ uses }: { readonly uses: readonly Consumer[] }) {
 	const { Service: service, Kind: kind, Client: client } = uses[0] as Consumer;
 	const names = (all: readonly string[]) => listNames([...new Set(all)].sort(), namesMax);
@@ -49,13 +53,15 @@ function Program({ uses }: { readonly uses: readonly Consumer[] }) {
 	const objects =
 		files.length > 0 ? files.map(({ Destination, Name }) => Destination || Name) : uses.map(({ Request }) => Request);
 
+	// A program that is identified by its service needs no generic name.
+	const fallbackName = service !== "" ? "" : isDns ? "DNS client" : "HTTP client";
+
 	return (
 		<li>
 			<span>
 				<Icon name={isDns ? "search" : "tools"} />
 				<b>
-					{service !== "" && <a href={linkTo("services", service)}>{service}</a>}{" "}
-					{client || (service !== "" ? "" : isDns ? "DNS client" : "HTTP client")}
+					{service !== "" && <a href={linkTo("services", service)}>{service}</a>} {client || fallbackName}
 				</b>{" "}
 				<span class="quiet">on {names(uses.map(({ Host }) => Host))}</span>
 			</span>

@@ -11,13 +11,17 @@ export interface Range {
 
 /** A table row, or a gap that stands for several rows of the same height. Positions are relative to the viewport. */
 export interface Block {
+	/** The index of the first row in the block. */
 	readonly at: number;
 	readonly count: number;
 	readonly top: number;
 	readonly bottom: number;
 }
 
-/** Returns the rows between `top` and `bottom`, widened to whole steps. Returns undefined if there are none. */
+/**
+ * Returns the range of rows between the positions `top` and `bottom`, rounded outwards to multiples of `rowsPerStep`.
+ * Returns undefined if no row is there.
+ */
 export function findVisibleRange(blocks: Iterable<Block>, top: number, bottom: number): Range | undefined {
 	let first = Number.POSITIVE_INFINITY;
 	let end = 0;
@@ -32,7 +36,7 @@ export function findVisibleRange(blocks: Iterable<Block>, top: number, bottom: n
 	return end === 0 ? undefined : { first: Math.floor(first / step) * step, end: Math.ceil(end / step) * step };
 }
 
-/** A row to render, or a gap in place of `count` rows. */
+/** A row to render, or a gap in place of `count` rows. `at` is the index of the first row. */
 export interface Part {
 	readonly at: number;
 	readonly count: number;
@@ -40,15 +44,17 @@ export interface Part {
 }
 
 /**
- * Returns the rows to render and the gaps between them. A row is rendered if it is in the range or `isKept` returns
- * true for it.
+ * Returns the rows to render and the gaps between them. A short list is rendered in full. In a long list, a row is
+ * rendered if it is in the range or `isPinned` returns true for it.
  */
 export function planRows(total: number, { first, end }: Range, isKept: (at: number) => boolean): readonly Part[] {
 	const parts: Part[] = [];
 	let gapFrom = 0;
 
 	for (let at = 0; at < total; at++) {
-		if (total > fullRenderMax && (at < first || at >= end) && !isKept(at)) continue;
+		const isOutOfRange = total > fullRenderMax && (at < first || at >= end);
+		if (isOutOfRange && !isKept(at)) continue;
+
 		if (at > gapFrom) parts.push({ at: gapFrom, count: at - gapFrom, isGap: true });
 		parts.push({ at, count: 1, isGap: false });
 		gapFrom = at + 1;

@@ -4,7 +4,10 @@ import { formatAge } from "../components/time.tsx";
 import { currentPage, linkTo } from "../router.ts";
 import { listNames } from "../words.ts";
 
-/** A banner above every page that names the lost servers. The Overview shows them in its status card instead. */
+/**
+ * A banner above every page that lists the servers that have stopped responding. The Overview has no banner, because
+ * its status card shows them.
+ */
 export function Alarm() {
 	const [first, second] = lostServers.value;
 	if (first === undefined || ["", "overview"].includes(currentPage.value.section)) return null;

@@ -28,12 +28,14 @@ export function listenToKeys(): void {
 		if (event.ctrlKey || event.metaKey || event.altKey || event.defaultPrevented || isTyping(event)) return;
 		if (event.key.length === 1 && !singleKeysEnabled.value) return;
 
+		// Pressing `g` starts a two-key shortcut, whose second key selects a section.
 		const followsG = event.timeStamp < sequenceDeadlineMs;
 		sequenceDeadlineMs = event.key === "g" ? event.timeStamp + secondKeyMs : 0;
 		if (runShortcut(event.key, followsG)) event.preventDefault();
 	});
 }
 
+/** Runs the shortcut for a key. Returns whether the key was handled. */
 function runShortcut(key: string, followsG: boolean): boolean {
 	const section = followsG ? sections.find((each) => each.key === key) : undefined;
 	if (section !== undefined) navigate(linkTo(section.path));
@@ -62,14 +64,17 @@ function clickShortcut(key: string): boolean {
 	return control !== undefined;
 }
 
-/** Toggles the selection of the focused row. */
+/** Toggles the selection of the focused row. Returns false if there is no such row, or it cannot be selected. */
 function selectRow(): boolean {
 	const checkbox = document.activeElement?.closest("tr")?.querySelector<HTMLElement>("input[type=checkbox]");
 	checkbox?.click();
 	return checkbox !== null && checkbox !== undefined;
 }
 
-/** Moves the focus to the link or button of the next row. Returns false if the page should scroll instead. */
+/**
+ * Moves the focus to the link or button of the next row (`step` is 1) or the previous one (-1). Returns false if there
+ * is no such row, so that the key scrolls the page instead.
+ */
 function moveFocus(step: number): boolean {
 	const rows = [...document.querySelectorAll<HTMLElement>("[data-row]")];
 	const current = rows.indexOf(document.activeElement as HTMLElement);

@@ -5,6 +5,7 @@ import { retryMs } from "../api/live.ts";
 import { Skeleton, Title } from "../components/page.tsx";
 import { type Section, sections } from "../sections.ts";
 
+/** The page components that have been loaded, by the path of their section. */
 const loaded = new Map<string, FunctionComponent>();
 
 async function load({ path, load: read }: Section): Promise<FunctionComponent> {
@@ -37,7 +38,6 @@ export function LazyPage({ section }: { readonly section: Section }) {
 		let retry: ReturnType<typeof setTimeout>;
 		load(section).then(
 			(found) => {
-				// The component is itself a function, so it is stored here and not called.
 				page.value = found;
 			},
 			() => {

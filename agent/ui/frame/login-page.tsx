@@ -11,7 +11,7 @@ import { currentPage } from "../router.ts";
 /** Asks for a token and explains where to get one. */
 export function LoginPage() {
 	const decline = () => {
-		loginRequest.value = "declined";
+		loginRequest.value = "skipped";
 	};
 
 	return (
@@ -43,7 +43,10 @@ export function LoginPage() {
 	);
 }
 
-/** The token is sent as a header, and is never part of a URL. */
+/**
+ * The form for entering a token. It verifies the token before storing it, and sends it only as a header, never in a
+ * URL.
+ */
 function TokenForm() {
 	const secret = useRef<HTMLInputElement>(null);
 	const forever = useRef<HTMLInputElement>(null);
@@ -59,7 +62,7 @@ function TokenForm() {
 			logIn(typed, forever.current?.checked === true);
 			loginRequest.value = undefined;
 		} catch (error) {
-			// An unknown or deleted token gets a 403, just like a token that lacks a permission.
+			// Every valid token may read its own details, so a 403 means that the token is unknown or was deleted.
 			const isUnknown = error instanceof StatusError && error.status === 403;
 			failure.value = isUnknown ? "This token was not found. It may have expired." : describeError(error);
 		}

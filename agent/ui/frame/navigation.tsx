@@ -58,7 +58,7 @@ function closeMenu({ currentTarget }: TargetedMouseEvent<HTMLElement>): void {
 	currentTarget.closest("nav")?.togglePopover(false);
 }
 
-/** Shows how many of a page's entries are down. */
+/** Shows how many routes, services or servers are down, next to the link to their section. */
 function DownCount({ path }: { readonly path: string }) {
 	const rows = path === "routes" ? routes.value : path === "services" ? services.value : [];
 	const number = path === "cluster" ? lostServers.value.length : countInState(rows, "critical");

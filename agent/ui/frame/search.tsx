@@ -32,7 +32,7 @@ function SearchDialog({ actions }: { readonly actions: readonly PageAction[] }) 
 		matches: [],
 	});
 	const position = useSignal(0);
-	/** Whether Enter was pressed before the results arrived. */
+	/** Whether Enter was pressed before the results arrived. If so, the first match is opened as soon as they do. */
 	const opensFirst = useRef(false);
 	const input = useRef<HTMLInputElement>(null);
 
@@ -47,8 +47,8 @@ function SearchDialog({ actions }: { readonly actions: readonly PageAction[] }) 
 		else match.target();
 	};
 
-	// A layout effect cancels the previous search as soon as a key is pressed. Otherwise, Enter could open that search's
-	// first match.
+	// This is a layout effect, so that the previous search is cancelled as soon as a key is pressed. With a normal
+	// effect, that search could still finish, and Enter would open one of its matches.
 	useLayoutEffect(() => {
 		if (query === "") {
 			found.value = { text: "", matches: [] };
@@ -74,6 +74,7 @@ function SearchDialog({ actions }: { readonly actions: readonly PageAction[] }) 
 		};
 	}, [query]);
 
+	// The arrow keys move the selection and wrap around. Enter opens the selected match, or waits for the results.
 	const handleKey = (event: KeyboardEvent) => {
 		const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
 		if (step !== undefined) position.value = (position.value + step + matches.length) % (matches.length || 1);
@@ -125,7 +126,7 @@ function MatchList({ matches, position, choose }: MatchListProps) {
 	return (
 		<div ref={list} id="matches" role="listbox" aria-label="Matches" class="matches">
 			{matches.map((match, index) => (
-				// The field keeps the focus, and its keys choose a match. Clicks are for the mouse.
+				// The search field keeps the focus and handles the keyboard, so an option needs only a click handler.
 				// biome-ignore lint/a11y/useFocusableInteractive lint/a11y/useKeyWithClickEvents: see above
 				<div
 					key={`${match.kind}/${match.text}/${match.detail}`}
@@ -161,6 +162,7 @@ function findLocalMatches(text: string, actions: readonly PageAction[]): readonl
 	return all.filter((match) => match.text.toLowerCase().includes(text.toLowerCase()));
 }
 
+/** Converts the agent's search results into matches, leaving out any whose section the UI does not show. */
 function toMatches(results: SearchResults): readonly Match[] {
 	const { Services, Nodes, Instances, Keys, Sessions, Queries } = results;
 	const all: readonly (Match & { readonly section: string })[] = [

@@ -12,6 +12,7 @@ export function DashboardLink({ kind, ...subject }: DashboardLinkProps) {
 	const url = dashboardUrl(settings.dashboards[kind], { Datacenter: currentPage.value.datacenter, ...subject });
 	if (url === undefined) return null;
 
+	// The link for an instance is in a table row, so it is small and has no shortcut.
 	const isInRow = kind === "instance";
 	return (
 		<a

@@ -54,8 +54,8 @@ export function EventsPage() {
 					) : (
 						<p class="empty">
 							<span>
-								This agent has received no events. An event is a short message to all agents.{" "}
-								<code>disco watch -type=event</code> runs a command for each one.
+								This agent has received no events. An event is a short message to all agents. Run{" "}
+								<code>disco watch -type=event</code> to handle events.
 							</span>
 						</p>
 					)
@@ -127,6 +127,7 @@ function decodePayload({ Payload: base64 }: UserEvent): string {
 	}
 }
 
+/** Describes the filters that an event was fired with: `node web-.*, tag canary`. */
 function describeFilters({ NodeFilter: node, ServiceFilter: service, TagFilter: tag }: UserEvent): string {
 	const filters = { node, service, tag };
 	return Object.entries(filters)

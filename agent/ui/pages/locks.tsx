@@ -35,6 +35,7 @@ export function LocksPage() {
 	);
 }
 
+/** Shows the locks that match the filter, followed by the matching sessions that hold no lock. */
 function Sessions({
 	sessions,
 	isPartial,
@@ -114,6 +115,7 @@ function Release({ name, session }: Lock) {
 	);
 }
 
+/** The details of a lock: the programs that watch its key, and the actions for the key and the session. */
 function Waiters({ name, session }: Lock) {
 	return (
 		<div class="check">
@@ -137,7 +139,10 @@ function Holder({ session: { Name: name, ID: id, Node: node } }: { readonly sess
 	);
 }
 
-/** Describes when a session expires. Renewals keep moving the expiry, so seconds are shown only when it is near. */
+/**
+ * Describes when a session expires: as a countdown if that is less than five minutes away, and otherwise as a time of
+ * day.
+ */
 function describeExpiry({ ExpiresAt: expires }: SessionLocks): string {
 	if (expires === "") return "Never";
 	const seconds = Math.max(0, Math.round((Date.parse(expires) - Date.now()) / 1_000));

@@ -10,7 +10,9 @@ export function summarizeStates(rows: readonly { readonly state: State }[], noun
 	const are = (number: number) => (number === 1 ? "is" : "are");
 	const all = pluralize(rows.length, noun);
 
-	if (down === 0)
-		return degraded === 0 ? `${all} ${are(rows.length)} listed.` : `${degraded} of ${all} ${are(degraded)} degraded.`;
-	return `${down} of ${all} ${are(down)} down${degraded === 0 ? "" : `, and ${degraded} ${are(degraded)} degraded`}.`;
+	if (down === 0 && degraded === 0) return `${all} ${are(rows.length)} listed.`;
+	if (down === 0) return `${degraded} of ${all} ${are(degraded)} degraded.`;
+
+	const degradedClause = degraded === 0 ? "" : `, and ${degraded} ${are(degraded)} degraded`;
+	return `${down} of ${all} ${are(down)} down${degradedClause}.`;
 }

@@ -3,15 +3,18 @@ import { Fifo } from "./fifo.ts";
 import { Lane } from "./lane.ts";
 
 /**
- * How long requests may occupy the event loop before it moves on to timers and other connections: gossip, Raft, and new
- * connections, of which Node accepts only one per turn.
+ * How long requests may occupy one turn (iteration) of the event loop. After that, the loop must get to its other work:
+ * timers, gossip, Raft, and new connections, of which Node accepts only one per turn.
  */
 const turnMsMax = 4;
-/** Maximum number of requests that run in one turn. */
+/** Maximum number of requests that run in one turn of the event loop. */
 const runsPerTurnMax = 64;
-/** The CPU time that each client gets before the next client's turn. */
+/** The CPU time that each client is credited with in each round. */
 const shareMs = 1;
-/** CPU time beyond this is not charged to a client. */
+/**
+ * The limit for a client's negative credit, so that one very slow request does not block the client for too many
+ * rounds.
+ */
 const debtMsMax = 50;
 /** Maximum total size of all waiting requests. */
 const waitingBytesMax = 64 * 1024 * 1024;
@@ -20,34 +23,44 @@ const clientsMax = 4_096;
 /** Maximum number of a client's priority requests that run in a row while its other requests wait. */
 const priorityStreakMax = 3;
 
-/** A connection is busy if its last request ran within this time. */
+/**
+ * A connection counts as busy if its last queued request ran within this time. Requests from other connections get
+ * priority.
+ */
 const busyMs = 1_000;
 
 /**
- * A request that can be queued. A connection can serve as this object for all its requests, because it handles only one
- * at a time.
+ * A request that can be queued. A connection handles only one request at a time, so it can implement this interface
+ * itself instead of allocating an object for each request.
  */
 export interface QueuedRequest {
 	/** The address of the client. */
 	readonly client: string;
 	/** Must not change while the request waits. */
 	readonly sizeBytes: number;
-	/** Whether the request is rejected only when the memory for waiting requests is full. */
+	/**
+	 * Whether the request must be served even under overload. A vital request gets priority, and is rejected only if the
+	 * memory for waiting requests is full.
+	 */
 	readonly isVital: boolean;
 	/** When a queued request of this connection last ran. The queue sets this. */
 	ranMs: number;
 	run(): void;
-	/** Rejects the request. It is called instead of `run`, before `enter` returns. */
+	/** Rejects the request. It is called instead of `run`, before `enqueue` returns. */
 	refuse(): void;
 }
 
 /** The waiting requests from one address. */
 class Client {
 	/** The priority lane, for vital requests and requests from connections that are not busy. */
-	readonly first = new Lane<QueuedRequest>();
-	readonly others = new Lane<QueuedRequest>();
+	readonly priorityLane = new Lane<QueuedRequest>();
+	readonly normalLane = new Lane<QueuedRequest>();
+	/** Number of priority requests that have run in a row. */
 	#priorityStreak = 0;
-	/** The CPU time that this client may use before the next client's turn. */
+	/**
+	 * The CPU time that this client may still use before the next client is served. It is negative if the client has used
+	 * more than its share.
+	 */
 	creditMs = 0;
 	readonly address: string;
 
@@ -56,20 +69,25 @@ class Client {
 	}
 
 	get isEmpty(): boolean {
-		return this.first.length === 0 && this.others.length === 0;
+		return this.priorityLane.length === 0 && this.normalLane.length === 0;
 	}
 
-	next(usedMs: number): QueuedRequest | undefined {
-		const isPriority = this.first.length > 0 && (this.others.length === 0 || this.#priorityStreak < priorityStreakMax);
+	/** Removes the next request to run. Priority requests go first, but not so many in a row that the others starve. */
+	takeNext(usedMs: number): QueuedRequest | undefined {
+		const mayUsePriority = this.normalLane.length === 0 || this.#priorityStreak < priorityStreakMax;
+		const isPriority = this.priorityLane.length > 0 && mayUsePriority;
+
 		this.#priorityStreak = isPriority ? this.#priorityStreak + 1 : 0;
-		return (isPriority ? this.first : this.others).shift(usedMs);
+		return (isPriority ? this.priorityLane : this.normalLane).shift(usedMs);
 	}
 }
 
 /**
  * Decides when requests run, so that an overloaded process still does its other work on time. Under light load,
- * requests run immediately. Otherwise, they wait and the clients take turns, each getting the same CPU time. Requests
- * that would wait too long are rejected.
+ * requests run immediately. Otherwise, they are queued, and the clients are served by deficit round robin, so that each
+ * gets the same CPU time. Requests that would wait too long are rejected.
+ *
+ * A "turn" in this file is one iteration of the event loop.
  */
 export class FairQueue {
 	readonly #clock: Clock;
@@ -79,20 +97,22 @@ export class FairQueue {
 	readonly #clients = new Map<string, Client>();
 	/** The number of clients at which the idle ones are next evicted. */
 	#evictAt = clientsMax;
-	/** The clients with waiting requests, in the order of their turns. */
+	/** The clients with waiting requests, in the order in which they are served. */
 	readonly #turns = new Fifo<Client>();
 	#count = 0;
 	#bytes = 0;
-	/** When the event loop last did something else. */
+	/** When the event loop was last known to be free for work other than requests. */
 	#freeMs = Number.NEGATIVE_INFINITY;
 	/** When requests began to run in this turn of the event loop, or undefined if the turn is not being measured. */
 	#busySinceMs: number | undefined;
 	/** Number of scheduled calls of `#step`. */
 	#pendingSteps = 0;
+	/** Whether the next call of `#step` is the first of its turn. */
 	#isNewTurn = false;
+	/** The request that ran last, until its time has been charged to its client. */
 	#running: { readonly client: Client; readonly startMs: number } | undefined;
 
-	/** `onRefused` is called with the client's address for each rejected request. */
+	/** `onRejected` is called with the client's address for each rejected request. */
 	constructor(
 		clock: Clock,
 		options: {
@@ -114,14 +134,18 @@ export class FairQueue {
 		return this.#count;
 	}
 
-	/** Returns whether a request may run immediately. If not, call `enter`. */
+	/**
+	 * Returns whether a request may run immediately, which requires an empty queue and time left in this turn. If not,
+	 * call `enqueue`.
+	 */
 	isFree(): boolean {
 		if (this.#count > 0) return false;
 
 		const nowMs = this.#clock.monotonicMs();
 		if (this.#busySinceMs !== undefined) return nowMs - this.#busySinceMs < turnMsMax;
 
-		// Only long turns are measured, because measuring adds noticeably to the cost of a small request.
+		// Start measuring this turn only if the event loop has not been seen to yield recently. Measuring needs a timer,
+		// which would add noticeably to the cost of a small request if it were done in every turn.
 		if (nowMs - this.#freeMs >= turnMsMax) {
 			this.#busySinceMs = nowMs;
 			this.#clock.after(0, this.#onFree);
@@ -129,11 +153,12 @@ export class FairQueue {
 		return true;
 	}
 
-	/** Queues a request for its turn, or rejects it. */
+	/** Queues a request, or rejects it if the queue is full or the request would wait too long. */
 	enter(request: QueuedRequest): void {
 		const nowMs = this.#clock.monotonicMs();
 		const client = this.#getOrCreateClient(request.client);
-		const lane = request.isVital || nowMs - request.ranMs > busyMs ? client.first : client.others;
+		const isPriority = request.isVital || nowMs - request.ranMs > busyMs;
+		const lane = isPriority ? client.priorityLane : client.normalLane;
 
 		const usedMs = this.#usedMs();
 		const isFull = this.#bytes + request.sizeBytes > waitingBytesMax;
@@ -173,16 +198,17 @@ export class FairQueue {
 	}
 
 	/**
-	 * Schedules the next turn. Each request runs in its own callback, so that its promises settle before the next request
-	 * runs.
+	 * Schedules the requests for the next turn. Each request runs in its own callback, so that its promises settle before
+	 * the next request runs.
 	 */
 	#schedule(): void {
-		// The extra call at the end only measures the last request.
+		// Each step charges the previous request's time to its client, so one extra step is needed after the last request.
 		this.#pendingSteps = Math.min(this.#count, runsPerTurnMax) + 1;
 		this.#isNewTurn = true;
 		for (let count = 0; count < this.#pendingSteps; count++) this.#clock.after(0, this.#step);
 	}
 
+	/** Runs one queued request, unless the turn's time is up. The last step of a turn schedules the next turn. */
 	readonly #step = (): void => {
 		const nowMs = this.#clock.monotonicMs();
 		if (this.#isNewTurn) this.#freeMs = nowMs;
@@ -197,7 +223,7 @@ export class FairQueue {
 		else this.#clients.clear();
 	};
 
-	/** Charges the client for the time that its last request took. */
+	/** Subtracts the time that the last request took from its client's credit. */
 	#charge(nowMs: number): void {
 		if (this.#running === undefined) return;
 		const { client, startMs } = this.#running;
@@ -206,6 +232,8 @@ export class FairQueue {
 	}
 
 	#runNext(nowMs: number): void {
+		// Skip the clients that have used up their credit. Each gets new credit and moves to the back, so the loop always
+		// ends.
 		let client = this.#turns.first;
 		while (client !== undefined && client.creditMs <= 0) {
 			client.creditMs += shareMs;
@@ -214,7 +242,7 @@ export class FairQueue {
 			client = this.#turns.first;
 		}
 
-		const request = client?.next(this.#usedMs());
+		const request = client?.takeNext(this.#usedMs());
 		if (client === undefined || request === undefined) return;
 
 		if (client.isEmpty) this.#turns.shift();

@@ -1,7 +1,9 @@
 /** The array is compacted after this many items have been removed. */
 const removedMax = 1_024;
 
-/** A queue whose operations take the same time regardless of its length. */
+/**
+ * A first-in, first-out queue. Unlike with `Array.shift`, removing an item does not move the remaining ones each time.
+ */
 export class Fifo<Item> {
 	#items: (Item | undefined)[] = [];
 	#head = 0;

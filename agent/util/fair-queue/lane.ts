@@ -6,16 +6,19 @@ import { Fifo } from "./fifo.ts";
  */
 const waitMsMax = 500;
 /**
- * No request is rejected while fewer than this many are waiting. A few waiting clients are not an overload, however
- * slow the responses are.
+ * No request is rejected while fewer than this many are waiting, because a short queue does not indicate overload,
+ * however slow its requests are.
  */
 const lengthMin = 64;
 /**
- * A lane rejects requests only after waits have exceeded `waitMsMax` for this long. Normal bursts end sooner, such as
- * 5,000 blocking queries that wake together, or 1,000 services that register at the same time.
+ * A lane starts to reject requests only after waiting times have exceeded `waitMsMax` for this long. This lets normal
+ * bursts through, such as 5,000 blocking queries that wake together, or 1,000 services that register at the same time.
  */
 const burstMsMax = 2_000;
-/** After a lane has rejected a request, it tolerates no new burst until waits have stayed short for this long. */
+/**
+ * For this long after a rejection, a lane makes no exception for bursts: it rejects requests as soon as waiting times
+ * exceed `waitMsMax`.
+ */
 const calmMs = 2_000;
 
 interface Entry<Request> {
@@ -23,13 +26,14 @@ interface Entry<Request> {
 	readonly sinceMs: number;
 }
 
-/** A queue of requests that run in arrival order. */
+/** A queue of requests that run in arrival order. It tracks their waiting times to detect overload. */
 export class Lane<Request> {
 	readonly #entries = new Fifo<Entry<Request>>();
 	/** How long the request that ran last had waited. */
 	#lastWaitMs = 0;
 	/** When waits began to exceed `waitMsMax`. */
 	#slowSinceMs: number | undefined;
+	/** Until this time, bursts are not tolerated, because a request was rejected recently. */
 	#strictUntilMs = Number.NEGATIVE_INFINITY;
 
 	get length(): number {
@@ -43,12 +47,15 @@ export class Lane<Request> {
 	shift(nowMs: number): Request | undefined {
 		const entry = this.#entries.shift();
 		if (entry === undefined) return undefined;
-		// Once the lane is empty, the next requests count as a new burst.
+		// If the lane is now empty, record a wait of 0. That ends the slow period, so later requests count as a new burst.
 		this.#recordWait(this.length === 0 ? 0 : nowMs - entry.sinceMs, nowMs);
 		return entry.request;
 	}
 
-	/** Returns whether a new request would have to wait too long, and this is not a burst. */
+	/**
+	 * Returns whether to reject a new request, because waiting times are too long and have been for longer than a burst.
+	 * A result of true also starts or extends the strict period.
+	 */
 	isOverloaded(nowMs: number): boolean {
 		const { first } = this.#entries;
 		if (first === undefined || this.length < lengthMin) return false;

@@ -1,7 +1,10 @@
 import { DiscoError } from "../../../lib/errors.ts";
 import { type Parse, ReceiveBuffer } from "./receive-buffer.ts";
 
-/** Reads a byte stream regardless of its chunk boundaries: either a number of bytes, or one value with a parser. */
+/**
+ * Reads from a byte stream regardless of its chunk boundaries. Each read returns either a given number of bytes, or one
+ * value that a parser has decoded.
+ */
 export class Incoming {
 	readonly #chunks: AsyncIterator<Uint8Array>;
 	readonly #received = new ReceiveBuffer();
@@ -17,16 +20,19 @@ export class Incoming {
 		return this.#received.take(1)[0];
 	}
 
-	/** Returns exactly `count` bytes as a view that is valid until the next read. Fails with `STREAM_ENDED`. */
+	/**
+	 * Returns exactly `count` bytes as a view that is valid until the next read. Fails with `STREAM_ENDED` if the stream
+	 * ends first.
+	 */
 	async bytes(count: number): Promise<Uint8Array> {
 		while (this.#received.sizeBytes < count) if (!(await this.#readChunk())) throw streamEndedError();
 		return this.#received.take(count);
 	}
 
 	/**
-	 * Returns one value. `parse` is called again with more data until the value is complete, up to `bytesMax` bytes
-	 * (`MESSAGE_TOO_LARGE`). Returns undefined if the stream ends before the value begins, and fails with `STREAM_ENDED`
-	 * if it ends within the value.
+	 * Reads one value. `parse` is called again with more data until the value is complete. Returns undefined if the
+	 * stream ends before the value begins. Fails with `STREAM_ENDED` if it ends within the value, and with
+	 * `MESSAGE_TOO_LARGE` if the value is still incomplete after `bytesMax` bytes.
 	 */
 	async value<Value>(parse: Parse<Value>, bytesMax: number): Promise<Value | undefined> {
 		for (;;) {
@@ -50,7 +56,7 @@ export class Incoming {
 		}
 	}
 
-	/** Yields the bytes that have already arrived, and then the rest of the stream, for another reader. */
+	/** Hands the stream over to another reader: yields the buffered bytes, and then all remaining chunks. */
 	async *rest(): AsyncGenerator<Uint8Array> {
 		const { sizeBytes } = this.#received;
 		if (sizeBytes > 0) yield this.#received.take(sizeBytes).slice();
@@ -62,6 +68,7 @@ export class Incoming {
 		}
 	}
 
+	/** Waits for the next chunk and buffers it. Returns false at the end of the stream. */
 	async #readChunk(): Promise<boolean> {
 		if (this.#ended) return false;
 

@@ -23,7 +23,7 @@ export class ReceiveBuffer {
 		return this.#buffer.length - this.#at;
 	}
 
-	/** Appends a chunk. Earlier chunks are not modified. */
+	/** Appends a chunk. If no unread bytes are buffered, the chunk is used without copying. Chunks are never modified. */
 	push(chunk: Uint8Array): void {
 		if (this.sizeBytes > 0) this.#append(chunk);
 		else {
@@ -69,8 +69,8 @@ export class ReceiveBuffer {
 	}
 
 	/**
-	 * Appends a chunk to the unread bytes. A new buffer is twice as large as necessary, so that a long message is not
-	 * copied with each chunk.
+	 * Copies a chunk to the end of the unread bytes. If the storage is too small, it is replaced by one of twice the
+	 * needed size, so that a long message is not copied again for each chunk.
 	 */
 	#append(chunk: Uint8Array): void {
 		const end = this.#buffer.length;

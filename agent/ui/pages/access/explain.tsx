@@ -13,7 +13,8 @@ import { Badge } from "../../components/state.tsx";
 import { parseExplainRequest } from "./grants.ts";
 
 /**
- * Explains why a token may or may not do something, like `disco acl explain`. Without an ID, it uses the current token.
+ * A form that explains why a token may or may not do something, like `disco acl explain`. Without `accessorId`, it
+ * explains the current token.
  */
 export function Explain({ accessorId }: { readonly accessorId?: string }) {
 	const explanation = useSignal<AclExplanation | undefined>(undefined);
@@ -44,6 +45,7 @@ export function Explain({ accessorId }: { readonly accessorId?: string }) {
 	);
 }
 
+/** Shows the decision for each permission that the request needs, and how many entries its response would hide. */
 function Explanation({
 	Needs: needs,
 	Lists: lists = [],
@@ -52,6 +54,7 @@ function Explanation({
 	DefaultPolicy: policy,
 }: AclExplanation) {
 	const denied = needs.filter(({ Allowed: isAllowed }) => !isAllowed);
+	// A blocking rule cannot be overridden, so adding rules helps only if there is none.
 	const isPossible = denied.every(({ Blocking: blocking }) => blocking.length === 0);
 
 	return (
@@ -73,6 +76,7 @@ function Explanation({
 	);
 }
 
+/** Shows whether one permission is granted, which rules decided that, and how to change the outcome. */
 function RequiredPermission({
 	need,
 	defaultPolicy,
@@ -108,6 +112,7 @@ interface RulesProps {
 	readonly children?: ComponentChildren;
 }
 
+/** A titled list of rules, each with its policy and line. Renders nothing if the list is empty. */
 function Rules({ title, rules, children }: RulesProps) {
 	if (rules.length === 0 && !children) return null;
 	return (

@@ -53,16 +53,19 @@ export function buildFields(kind: Kind, { object, policies, roles }: Editable): 
 
 	if (kind === "role")
 		return [{ name: "name", label: "Name", initial: name, isRequired: true }, descriptionField, ...grants];
-	return [
+
+	const tokenFields: readonly Field[] = [
 		descriptionField,
 		{ name: "roles", label: "Roles", kind: "set", options: sortedNames(roles), initial: joinNames(object?.Roles) },
 		...grants,
-		...(isNew
-			? [
-					{ name: "ttl", label: "Expires after", hint: "For example 24h. Default: never." },
-					{ name: "local", label: "Only valid in this datacenter", kind: "check" as const },
-				]
-			: []),
+	];
+	if (!isNew) return tokenFields;
+
+	// The expiry and the scope of a token can be set only when it is created.
+	return [
+		...tokenFields,
+		{ name: "ttl", label: "Expires after", hint: "For example 24h. Default: never." },
+		{ name: "local", label: "Only valid in this datacenter", kind: "check" },
 	];
 }
 
@@ -74,11 +77,13 @@ export function buildAclObject(kind: Kind, values: Values, object: AclObject | u
 		return { ...common, Name: name.trim(), Rules: rules, Datacenters: splitList(values["datacenters"]) };
 	}
 
+	// The form shows only the names of service identities, so reuse the existing ones to keep their other settings.
 	const known = new Map(object?.ServiceIdentities?.map((each) => [each.ServiceName, each]));
 	const grants = {
 		Policies: parseLinks(values["policies"]),
 		ServiceIdentities: splitList(values["services"]).map((service) => known.get(service) ?? { ServiceName: service }),
 		NodeIdentities: splitList(values["nodes"]).map((text) => {
+			// Split at the last colon, because a node name may contain colons.
 			const [node, datacenter = ""] = text.split(/:(?=[^:]*$)/);
 			return { NodeName: node, Datacenter: datacenter };
 		}),
@@ -124,15 +129,20 @@ export function describeGrants(object: AclObject): string {
 		.join("; ");
 }
 
-/** Parses the user's input as `disco acl explain` does: `PUT /v1/kv/a`, or `key:write a operator:read`. */
+/**
+ * Parses the user's input as `disco acl explain` does. The input is either an HTTP request (`PUT /v1/kv/a`), or a list
+ * of permissions, each optionally followed by a name (`key:write a operator:read`).
+ */
 export function parseExplainRequest(text: string): AclExplainRequest {
 	const words = text.trim().split(/\s+/);
 	const [method = "", path = ""] = words;
-	if (/^[a-z]+$/i.test(method) && /^(?:https?:\/)?\//i.test(path)) return { Method: method.toUpperCase(), Path: path };
+	const isHttpRequest = /^[a-z]+$/i.test(method) && /^(?:https?:\/)?\//i.test(path);
+	if (isHttpRequest) return { Method: method.toUpperCase(), Path: path };
 
 	const permissions: { Permission: string; Name?: string }[] = [];
 	for (const word of words) {
 		const last = permissions.at(-1);
+		// A word starts a new permission if it looks like one, or if no permission is waiting for a name.
 		if (last === undefined || last.Name !== undefined || /^[a-z]+:(?:read|write|list|write-prefix)$/.test(word)) {
 			permissions.push({ Permission: word });
 		} else last.Name = word;

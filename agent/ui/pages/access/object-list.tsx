@@ -33,6 +33,7 @@ function List({ objects, kind, path }: ObjectListProps & { readonly objects: rea
 		.map((object) => {
 			const { Name: name, Description: about = "" } = object;
 			const id = aclObjectId(object);
+			// A token has no name, so its description serves as one, and its second column shows its ID instead.
 			return { id, name: name || about || id, about: name ? about : id, permissions: describeGrants(object) };
 		})
 		.filter(({ name, about, permissions }) => matchesFilter(name, about, permissions))

@@ -80,7 +80,8 @@ interface DefinitionProps extends ObjectPageProps {
 }
 
 function Definition({ kind, id, list, editable, refusal }: DefinitionProps) {
-	// The form keeps the version that it was opened with, so that it cannot mix two versions.
+	// The form keeps showing the version that it was opened with. If someone else changes the object, the user can switch
+	// to the new version, so the form never mixes fields from two versions.
 	const opened = useSignal(editable);
 	const { object } = opened.value;
 	const isOutdated = object !== undefined && object.ModifyIndex !== editable.object?.ModifyIndex;

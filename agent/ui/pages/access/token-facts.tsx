@@ -3,6 +3,7 @@ import { Facts } from "../../components/facts.tsx";
 import { formatTime } from "../../components/time.tsx";
 import { describeGrants } from "./grants.ts";
 
+/** Shows the properties of a token, without its secret. */
 export function TokenFacts({ token }: { readonly token: AclObject }) {
 	const { AccessorID: id = "", Description: about = "", CreateTime: created, ExpirationTime: end } = token;
 	const facts = {

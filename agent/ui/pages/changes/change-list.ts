@@ -6,10 +6,14 @@ export interface ChangeList {
 	readonly entries: readonly TimelineEntry[];
 	/** The cursor for reading older changes, or undefined if there are none. */
 	readonly next: string | undefined;
+	/** The time at which the agent's history begins. */
 	readonly since: string | undefined;
 }
 
-/** Adds the newest changes to the list. If there would be a gap between them and the list, they replace the list. */
+/**
+ * Merges a freshly read page of the newest changes into the list. If the page does not reach back to the start of the
+ * list, changes in between would be missing, so the page replaces the list instead.
+ */
 export function withNewest(list: ChangeList | undefined, page: Timeline): ChangeList {
 	const { Entries: newest, Next: next, HistorySince: since } = page;
 	const oldest = newest.at(-1);
@@ -17,16 +21,21 @@ export function withNewest(list: ChangeList | undefined, page: Timeline): Change
 	const isConnected = list !== undefined && (next === undefined || first === undefined || isSameOrNewer(first, oldest));
 	if (!isConnected) return { entries: newest, next, since };
 
-	// Recent entries that are no longer in the response were merged into other entries, so they are dropped.
+	// Keep only the list's entries that are older than the page. If a more recent entry is missing from the page, the
+	// agent has merged it into another entry.
 	const older = next === undefined ? [] : list.entries.filter((entry) => !isSameOrNewer(entry, oldest));
 	return { entries: [...newest, ...older], next: older.length === 0 ? next : list.next, since };
 }
 
+/** Appends a page of older changes to the list. */
 export function withOlder(list: ChangeList, { Entries: older, Next: next }: Timeline): ChangeList {
 	return { ...list, entries: [...list.entries, ...older], next };
 }
 
-/** Returns whether `a` is the same entry as `b`, or newer. */
+/**
+ * Returns whether `a` is the same entry as `b`, or newer. An ID is a Raft index and a position within that write, such
+ * as `42.1`.
+ */
 function isSameOrNewer(a: TimelineEntry | undefined, b: TimelineEntry | undefined): boolean {
 	const [index = 0, order = 0] = (a?.ID ?? "").split(".").map(Number);
 	const [otherIndex = 0, otherOrder = 0] = (b?.ID ?? "").split(".").map(Number);
@@ -34,7 +43,8 @@ function isSameOrNewer(a: TimelineEntry | undefined, b: TimelineEntry | undefine
 }
 
 /**
- * Returns the project if a change records the result of `disco deploy`. The change's note then describes the result.
+ * Returns the project's name if a change records the result of `disco deploy`, and otherwise undefined. The note of
+ * such a change describes the result.
  */
 export function deployedProject({ Kind: kind, Key: key = "", Note: note }: TimelineEntry): string | undefined {
 	return kind === "key" && note ? parseDeploymentKey(key, "result") : undefined;
@@ -42,9 +52,13 @@ export function deployedProject({ Kind: kind, Key: key = "", Note: note }: Timel
 
 const minuteMs = 60_000;
 
+/** One or more similar changes, which are shown in one row. */
 export type Group = readonly [TimelineEntry, ...TimelineEntry[]];
 
-/** Returns whether a change only adds or removes a check along with its instance. The Overview omits these changes. */
+/**
+ * Returns whether a change removes a check or adds a passing one, other than a maintenance check. That normally happens
+ * when an instance is registered or deregistered, so the Overview omits these changes.
+ */
 export function isRoutine({ Kind: kind, CheckID: id = "", Before: before, After: after }: TimelineEntry): boolean {
 	return (
 		kind === "check" &&
@@ -65,6 +79,10 @@ export function groupChanges(entries: readonly TimelineEntry[]): readonly Group[
 	return [...groups.values()];
 }
 
+/**
+ * Returns a key that is equal for the changes that belong in one group. A change that cannot be grouped gets its own
+ * ID.
+ */
 function groupKey(entry: TimelineEntry): string {
 	const {
 		ID: id,
@@ -77,8 +95,11 @@ function groupKey(entry: TimelineEntry): string {
 	} = entry;
 
 	const isGroupable = kind === "check" || kind === "service" || kind === "node";
+	// An entry with `Changes` already summarizes several changes.
 	if (!isGroupable || entry.Changes !== undefined) return id;
 
+	// Checks must have the same old and new status. Instances and nodes only need to be all added, all removed or all
+	// updated.
 	const change = kind === "check" ? [before, after] : [before === undefined, after === undefined];
 	return JSON.stringify([kind, Math.floor(Date.parse(time) / minuteMs), service ?? check, ...change]);
 }

@@ -98,14 +98,14 @@ export function ChangeRows({ entries, rowsMax, children }: ChangeRowsProps) {
 }
 
 /**
- * Returns whether a change has values to show. Deployments and incidents are stored in keys too, but their values are
- * not meant for people.
+ * Returns whether a change has old and new values to show. Deployments and incidents are stored in keys too, but their
+ * values are internal data, so they are not shown.
  */
 function hasValues(entry: TimelineEntry): boolean {
 	return entry.Kind === "key" && deployedProject(entry) === undefined && parseIncident(entry) === undefined;
 }
 
-/** Returns the note or check output, which may be too long for the row. */
+/** Returns the text for a row's details: the note, or else the output of a check that is not passing. */
 function detailText({ Note = "", Output = "", After }: TimelineEntry): string {
 	return Note || (After === undefined || After === "passing" ? "" : Output);
 }
@@ -117,7 +117,7 @@ function Details({ entry }: { readonly entry: TimelineEntry }) {
 	return incident === undefined ? <pre>{detailText(entry)}</pre> : <IncidentDetails incident={incident} />;
 }
 
-/** Names the changed object, or several of them for a group. */
+/** Shows the name of the changed object. For a group, lists or counts the objects. */
 function Subject({ group }: { readonly group: Group }) {
 	const [{ Kind: kind, Node: node = "", ServiceName: service, Key: key, After: after }] = group;
 	const incident = parseIncident(group[0]);
@@ -128,6 +128,7 @@ function Subject({ group }: { readonly group: Group }) {
 		return <Name icon="services" text={project} kind="deployment" href={linkToKey(key ?? "")} />;
 
 	if (key !== undefined) {
+		// If one write changed many keys, the key is their folder followed by `*`.
 		const href = linkToKey(key.replace(/\*$/, ""));
 		return <Name icon={kind === "lock" ? "locks" : "kv"} before={parentFolder(key)} text={baseName(key)} href={href} />;
 	}
@@ -147,12 +148,14 @@ function Subject({ group }: { readonly group: Group }) {
 	const names = new Set(group.map(({ ServiceID = "", Node = "" }) => shortInstanceName({ ID: ServiceID, Node })));
 	const [first = ""] = names;
 	const href = linkTo("services", service);
+	// The instance's name alone is enough if it contains the name of the service.
 	if (names.size === 1 && first.includes(service)) return <Name icon="services" text={first} href={href} />;
 
 	const instancesLabel = names.size === 1 ? first : `${pluralize(names.size, "instance")} on ${listNames(nodes, 2)}`;
 	return <Name icon="services" text={service} kind={instancesLabel} href={href} />;
 }
 
+/** Describes a change in one line, with its author and note. Once revealed, short values are shown in the line too. */
 function Change({ group, isShown }: { readonly group: Group; readonly isShown: boolean }) {
 	const [entry] = group;
 	const {
@@ -188,7 +191,10 @@ function Change({ group, isShown }: { readonly group: Group; readonly isShown: b
 	);
 }
 
-/** Returns whether the values fit into the row. */
+/**
+ * Returns whether both values fit into the row, which requires a single line of at most 20 characters. A value is null
+ * if it is binary or too large for the timeline.
+ */
 function isShort({ Before: before, After: after }: TimelineEntry): boolean {
 	return [before, after].every((text) => text === undefined || (text !== null && /^[^\n]{0,20}\n?$/.test(text)));
 }
@@ -203,6 +209,7 @@ function Undo({ entry: { ID: id, Key: key = "" } }: { readonly entry: TimelineEn
 	const title = `Undo the change to ${key}`;
 
 	const run = async () => {
+		// An entry's ID begins with the Raft index of its write.
 		const { Index: index } = await undoChange(Number.parseInt(id, 10));
 		notify(`The change to ${key} was undone.`, async () => {
 			await undoChange(index);

@@ -25,6 +25,7 @@ export function describeChange(group: Group): string {
 	} = entry;
 	const [isNew, isGone] = [before === undefined, after === undefined];
 
+	// An entry with a first time summarizes many changes to a flapping object.
 	if (entry.FirstTime !== undefined) {
 		const currentState = isGone ? ", now gone" : kind === "check" ? `, now ${statusWord(after)?.toLowerCase()}` : "";
 		return `Changed ${changes} times since ${formatTime(entry.FirstTime)}${currentState}`;
@@ -45,7 +46,9 @@ export function describeChange(group: Group): string {
 			if (isMaintenanceCheck(check)) return isGone ? "Maintenance ended" : "Maintenance started";
 			const title = `Check “${checkName({ CheckID: check, Name: name })}”`;
 			if (isGone) return `${title} removed`;
-			return `${isNew ? `${title} added:` : `${statusWord(before)} →`} ${statusWord(after)?.toLowerCase()}`;
+
+			const prefix = isNew ? `${title} added:` : `${statusWord(before)} →`;
+			return `${prefix} ${statusWord(after)?.toLowerCase()}`;
 		}
 		case "service":
 		case "node":

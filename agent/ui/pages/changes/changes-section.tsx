@@ -48,6 +48,7 @@ export function ChangesSection() {
 
 function Filters() {
 	const timer = useRef<ReturnType<typeof setTimeout> | undefined>(undefined);
+	// The text that the user has typed but that is not in the URL yet.
 	const typed = useSignal<string | undefined>(undefined);
 
 	// Cancel the timer on unmount, so that it does not set the filter on another page.
@@ -83,6 +84,7 @@ function Changes({ question, list }: ChangesProps) {
 		return page;
 	}).value;
 
+	// Clear the list on unmount, so that the results of the next query are not merged into it.
 	useEffect(
 		() => () => {
 			list.value = undefined;

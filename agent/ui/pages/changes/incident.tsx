@@ -11,13 +11,20 @@ export interface IncidentChange extends IncidentEvent {
 	readonly Project?: string;
 }
 
-/** Returns the start, change or end of an outage or ejection, if the entry records one. */
+/**
+ * Returns the incident that a timeline entry records, or undefined if it records none. An incident is a period in which
+ * a route is down or has an ejected instance. The entry's key identifies the route, and its note describes the start,
+ * change or end of the incident.
+ */
 export function parseIncident({ Key = "", Note = "" }: TimelineEntry): IncidentChange | undefined {
 	const route = routeOfIncidentKey(Key);
 	const event = route && parseIncidentNote(Note);
 	return route && event && { ...route, ...event };
 }
 
+/**
+ * Returns the state to show. An incident that ended because its route was removed has not recovered, so it gets `none`.
+ */
 function incidentState({ State, End }: IncidentChange) {
 	if (End !== undefined) return End.Kind === "ended" ? "passing" : "none";
 	return State === "down" ? "critical" : "warning";
@@ -33,6 +40,7 @@ function describeIncident({ State, Since, End }: IncidentChange): string {
 export function IncidentRoute({ incident }: { readonly incident: IncidentChange }) {
 	const { Address, Project = "-" } = incident;
 	const href = `${linkTo("routes")}?filter=${encodeURIComponent(Address)}`;
+	// `-` stands for a route that belongs to no project.
 	const kind = Project === "-" ? "route" : `route in ${Project}`;
 	return <Name state={incidentState(incident)} text={Address} kind={kind} href={href} />;
 }

@@ -18,6 +18,7 @@ const joinCommand = "disco agent -server -data-dir=/var/lib/disco -retry-join=AD
 /** Shows the leader, the servers and members, and how many servers can fail. */
 export function ClusterSection() {
 	const live = useLive(readCluster).value;
+	// The servers are either autopilot's state, which has a `Leader` field, or the reason why it could not be read.
 	const servers = live.value !== undefined && "Leader" in live.value.servers ? live.value.servers : undefined;
 
 	return (
@@ -69,6 +70,7 @@ function Details({ servers, members, datacenters }: Cluster) {
 	);
 }
 
+/** Explains why the servers could not be listed: the token lacks a permission, or the cluster has no leader. */
 function NoServers({ status, reason }: ReadFailure) {
 	if (status === 403) return <PermissionDenied message={reason} />;
 	return (

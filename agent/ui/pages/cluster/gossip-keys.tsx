@@ -14,6 +14,7 @@ const keyBytes = 32;
 
 /** Shows the gossip encryption keys. They are read only on request, and are discarded when the user leaves the page. */
 export function GossipKeys() {
+	// The keyring is undefined until it has been read, and `off` if gossip is not encrypted.
 	const keyring = useSignal<Keyring | "off" | undefined>(undefined);
 	const read = async () => {
 		try {
@@ -49,6 +50,8 @@ export function GossipKeys() {
 
 function Keys({ keyring, read }: { readonly keyring: Keyring; readonly read: () => Promise<void> }) {
 	const refusal = refusalFor({ Resource: "keyring", Access: "write" }).value;
+	// Returns a click handler that asks for confirmation, then installs (POST), activates (PUT) or removes (DELETE) a
+	// key.
 	const confirmChange = (method: "POST" | "PUT" | "DELETE", key: string, texts: DialogTexts) => () =>
 		confirmAction({
 			...texts,
@@ -71,7 +74,7 @@ function Keys({ keyring, read }: { readonly keyring: Keyring; readonly read: () 
 					{
 						label: "Members",
 						class: "below quiet",
-						cell: ([key, owners]) => `${owners} of ${count} have it, and ${primaryKeys?.[key] ?? 0} encrypt with it`,
+						cell: ([key, owners]) => `Installed on ${owners} of ${count}, in use on ${primaryKeys?.[key] ?? 0}`,
 					},
 					{
 						label: "Actions",
@@ -105,6 +108,7 @@ interface DialogTexts {
 	readonly title: string;
 	readonly effect: string;
 	readonly verb: string;
+	/** The notice that is shown after the change. */
 	readonly done: string;
 }
 

@@ -13,13 +13,14 @@ import { linkTo } from "../../router.ts";
 import type { LostServerInfo } from "../../situation.ts";
 import { pluralize } from "../../words.ts";
 
-/** Shows what was lost with a server, and what an operator can do about it. */
+/** Shows a server that has stopped responding, the services that ran on it, and what an operator can do about it. */
 export function LostServerCard({
 	server: { name, address, sinceMs, services, instances },
 }: {
 	readonly server: LostServerInfo;
 }) {
 	const refusal = refusalFor({ Resource: "operator", Access: "write" }).value;
+	// A server can be forgotten only after autopilot has removed it.
 	const removed = liveServers.value.value?.LostServers?.find(({ Name }) => Name === name);
 
 	return (
@@ -47,6 +48,7 @@ export function LostServerCard({
 	);
 }
 
+/** A button that shows instructions for replacing a lost server. */
 export function ReplaceButton({ name }: { readonly name: string }) {
 	const showInstructions = () =>
 		showDialog(

@@ -25,6 +25,7 @@ const failedStatus = 4;
 
 /** Lists the agents of the datacenter, failed ones first. */
 export function Members({ members }: { readonly members: readonly AgentMember[] }) {
+	// The result of the reachability check: each member's round-trip time in milliseconds, or null if it did not reply.
 	const roundTrips = useSignal<ReadonlyMap<string, number | null> | undefined>(undefined);
 	const sorted = members.toSorted((a, b) => b.Status - a.Status || (a.Name < b.Name ? -1 : 1));
 
@@ -100,7 +101,8 @@ export function Members({ members }: { readonly members: readonly AgentMember[] 
 }
 
 function memberState({ Name: name, Status: status }: AgentMember): readonly [State, string] {
-	// Autopilot marks a failed server as left when it removes it.
+	// Autopilot marks a failed server as left when it removes it. Show such a server as lost, because it did not leave on
+	// purpose.
 	if (status !== failedStatus && lostServers.value.some((server) => server.name === name)) return ["critical", "Lost"];
 	return states[status] ?? ["none", "Unknown"];
 }

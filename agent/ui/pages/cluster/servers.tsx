@@ -15,6 +15,7 @@ export function serverRole({ ReadReplica: isReplica, Status: status }: Server): 
 	return isReplica ? "Read replica" : (roles[status] ?? status);
 }
 
+/** The table of servers, with their Raft roles and replication status. */
 export function Servers({
 	state,
 	members,
@@ -66,9 +67,11 @@ export function Servers({
 
 function describeLastContact({ NodeStatus: status, Status: role, LastContact: time }: Server): string {
 	if (role === "leader") return "";
+	// The API formats the time like `12.345ms`. Drop the fraction.
 	return status === "alive" ? `${time.replace(/\.\d+/, "")} ago` : `none (${status})`;
 }
 
+/** Offers to make a healthy follower the leader, or to remove a server that is no longer alive. */
 function ServerActions({ server, state }: { readonly server: Server; readonly state: AutopilotState }) {
 	const refusal = refusalFor({ Resource: "operator", Access: "write" }).value;
 	const { Name: name, ID: id, Healthy: isHealthy, Status: status, NodeStatus: nodeStatus } = server;

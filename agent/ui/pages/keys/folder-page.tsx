@@ -19,7 +19,7 @@ import { MoveActions } from "./move-actions.tsx";
 interface FolderPageProps {
 	/** Empty for the root folder. */
 	readonly name: string;
-	/** Whether the form for a new key opens with the page. */
+	/** Whether the dialog for a new key opens with the page. */
 	readonly isNew: boolean;
 }
 
@@ -75,7 +75,7 @@ interface LaterPages {
 	readonly next: string | null;
 }
 
-/** Reads pages, starting at `from`, until it has at least `pluralize` entries or reaches the end. */
+/** Reads pages, starting at the cursor `from`, until it has at least `count` entries or reaches the end. */
 async function readLaterPages(
 	folder: string,
 	from: string | null,
@@ -93,8 +93,8 @@ async function readLaterPages(
 }
 
 /**
- * Lists the entries of a folder. The agent returns 1,000 at a time. The first page is live, and the others are reread
- * when the folder changes.
+ * Lists the entries of a folder. The agent returns 1,000 at a time. `page` is the first page, which is kept up to date.
+ * Any additional pages that the user has loaded are reread whenever it changes.
  */
 function Entries({ folder, page }: { readonly folder: string; readonly page: KvPage }) {
 	const later = useSignal<LaterPages | undefined>(undefined);
@@ -114,6 +114,7 @@ function Entries({ folder, page }: { readonly folder: string; readonly page: KvP
 		return () => controller.abort();
 	}, [page]);
 
+	// After a change, an entry may be in both the new first page and an old later page. List it only once.
 	const known = new Set(page.Entries.map(({ Name: name }) => name));
 	const entries = [...page.Entries, ...(later.value?.entries ?? []).filter(({ Name: name }) => !known.has(name))];
 	const next = later.value === undefined ? page.Next : later.value.next;
@@ -137,7 +138,7 @@ function Entries({ folder, page }: { readonly folder: string; readonly page: KvP
 function LoadMore({ count, show }: { readonly count: number; readonly show: () => void }) {
 	const end = useRef<HTMLParagraphElement>(null);
 	useEffect(() => {
-		// A busy browser reports several frames in one call.
+		// A busy browser may report several intersection changes in one call, so check all of them.
 		const observer = new IntersectionObserver((seen) => seen.some(({ isIntersecting }) => isIntersecting) && show(), {
 			rootMargin: "1000px",
 		});

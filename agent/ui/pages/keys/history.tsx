@@ -33,7 +33,7 @@ export function useHistory(name: string, index: number | undefined): Signal<read
 
 interface HistoryProps {
 	readonly revisions: readonly Revision[];
-	/** The index of the revision that is compared with the one before it. */
+	/** The index of the selected revision, which is compared with the one before it. Undefined if none is selected. */
 	readonly shown: Signal<number | undefined>;
 }
 

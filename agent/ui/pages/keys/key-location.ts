@@ -30,7 +30,7 @@ function locationFor(name: string): KeyLocation {
 	return { name, isNew: false };
 }
 
-/** Returns whether the URL of a key needs `?key=`. */
+/** Returns whether the URL of a key needs `?key=`, because the name would be changed or misread as part of a path. */
 export function needsParameter(name: string): boolean {
 	return isUnsafeInPath(name) || /(?:^|\/)(?:edit|create)$/.test(name);
 }

@@ -27,7 +27,7 @@ import { Value } from "./value.tsx";
 /** The editor, once it is loaded. */
 let Editor: FunctionComponent<EditKeyProps> | undefined;
 
-/** The URLs of the keys that are being edited. Their pages open with the editor showing. */
+/** The URLs of the keys that are being edited. If the user leaves such a page and returns, the editor is still open. */
 const editedUrls = new Set<string>();
 
 /** Shows the value of a key and its history. */
@@ -43,6 +43,7 @@ export function KeyPage({ name }: { readonly name: string }) {
 		isRevealed.value = !isRevealed.value;
 	};
 
+	// Remember the last value, so that it can still be shown after the key is deleted.
 	const last = useRef<KeyValue | null>(null);
 	const current = live.value ?? null;
 	if (current !== null) last.current = current;

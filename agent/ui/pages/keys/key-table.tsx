@@ -93,12 +93,14 @@ export function KeyTable({ entries, label, more }: KeyTableProps) {
 /** Maximum number of characters of a value that a row shows. */
 const lengthMax = 200;
 
+/** Reads a key's value and shows its beginning. It is read again when `index`, the key's modify index, changes. */
 function ValueLine({ name, index }: { readonly name: string; readonly index: number | undefined }) {
 	const shown = useRead(
 		(signal) =>
 			readKey(name, signal).then(({ value }) => {
 				const text = value === null ? "" : decodeUtf8(value.bytes);
-				return text ? <code>{text.slice(0, lengthMax)}</code> : text === "" ? "Empty" : "Not text";
+				if (text === undefined) return "Not text";
+				return text === "" ? "Empty" : <code>{text.slice(0, lengthMax)}</code>;
 			}, describeError),
 		[index],
 	);
@@ -106,6 +108,7 @@ function ValueLine({ name, index }: { readonly name: string; readonly index: num
 }
 
 function Selection({ names }: { readonly names: readonly string[] }) {
+	// Check only the first name here. The agent checks all of them when they are deleted.
 	const refusal = refusalFor({ Resource: "key", Access: "write", Segment: names[0] ?? "" }).value;
 	return (
 		<>

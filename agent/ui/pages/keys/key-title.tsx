@@ -13,6 +13,7 @@ export function KeyTitle({
 	readonly badge?: ComponentChildren;
 	readonly children?: ComponentChildren;
 }) {
+	// The empty name is the root folder.
 	const above = name === "" ? [] : ["", ...foldersAbove(name)];
 
 	return (

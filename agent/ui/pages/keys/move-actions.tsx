@@ -11,7 +11,8 @@ interface MoveActionsProps {
 
 /** The menu items that keys and folders have in common. */
 export function MoveActions({ name, refusal }: MoveActionsProps) {
-	// Only the server knows whether a token may write the new name.
+	// Copying needs write permission for the destination, which the user has not entered yet. So it is disabled only if
+	// the whole UI is read-only.
 	const copyRefusal = settings.readOnly || undefined;
 
 	return (

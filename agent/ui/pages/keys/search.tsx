@@ -33,6 +33,7 @@ export function KeySearch() {
 
 interface SearchState {
 	readonly entries: readonly KvPageEntry[];
+	/** The cursor for the next page, or null if all keys have been searched. */
 	readonly next: string | null;
 	readonly isSearching: boolean;
 	readonly failure: string;
@@ -45,6 +46,7 @@ interface SearchResultsProps {
 	readonly isInValues: boolean;
 }
 
+/** Searches all keys and lists the matches. Searches again after each write from this page. */
 export function SearchResults({ words, isInValues }: SearchResultsProps) {
 	const found = useSignal(initialState);
 	const wantedCount = useSignal(pageSize);

@@ -12,7 +12,7 @@ export function decodeUtf8(bytes: Uint8Array): string | undefined {
 	}
 }
 
-/** Returns a value as text, or its first bytes in hex. */
+/** Returns a value as text, or a hex dump of its first bytes if it is not valid UTF-8. */
 export function displayText(bytes: Uint8Array): string {
 	return decodeUtf8(bytes) ?? hexDump(bytes);
 }
@@ -24,6 +24,7 @@ export function hexDump(bytes: Uint8Array): string {
 		const part = [...bytes.subarray(offset, offset + 16)];
 		const hex = part.map((byte) => byte.toString(16).padStart(2, "0")).join(" ");
 		const ascii = part.map((byte) => (byte > 31 && byte < 127 ? String.fromCharCode(byte) : ".")).join("");
+		// 47 is the width of a full line: 16 pairs of digits and the spaces between them.
 		lines.push(`${offset.toString(16).padStart(6, "0")}  ${hex.padEnd(47)}  ${ascii}`);
 	}
 

@@ -9,7 +9,7 @@ import { linkToKey } from "./link.ts";
 /** Maximum number of names that the tree shows per folder. The folder's page shows them all. */
 const namesMax = 200;
 
-/** Counts the writes made from this page. Each one causes the lists of names to be reread. */
+/** Counts the writes made from this tab. The tree and the search results are reread whenever it changes. */
 export const writeCount = signal(0);
 
 /** Reloads the tree and the search results after a write. */
@@ -21,7 +21,8 @@ export function refreshTree(): void {
 const expandedByUser = signal<Readonly<Record<string, boolean>>>({});
 
 /**
- * Shows the parent folders of the current key, and those that the user has expanded. Folders are read one at a time.
+ * Shows the folders as a tree, in which the ancestors of the current key and any folders that the user has opened are
+ * expanded. The contents of a folder are read only when it is expanded.
  */
 export function Tree({ current }: { readonly current: string }) {
 	return (
@@ -36,6 +37,7 @@ interface BranchProps {
 	readonly current: string;
 }
 
+/** Lists the contents of one folder in the tree. */
 function Branch({ folder, current }: BranchProps) {
 	const page = useSignal<KvPage | undefined>(undefined);
 	useEffect(() => {
@@ -53,6 +55,7 @@ function Branch({ folder, current }: BranchProps) {
 
 	if (page.value === undefined) return null;
 	const { Entries: entries } = page.value;
+	// The path to the current key is always shown, even beyond the limit.
 	const shown = entries.filter(({ Name: name }, number) => number < namesMax || current.startsWith(name));
 
 	return (

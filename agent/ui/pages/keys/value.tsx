@@ -31,6 +31,7 @@ export function Value({ name, bytes }: { readonly name: string; readonly bytes: 
 	);
 }
 
+/** Splits a line into plain text and `<span>` elements whose classes colour the tokens. */
 function highlight(line: string, language: Language): ComponentChildren {
 	const parts: ComponentChildren[] = [];
 	let position = 0;

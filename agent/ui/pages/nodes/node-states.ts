@@ -8,12 +8,13 @@ export interface NodeState {
 	readonly state: State;
 	readonly reason: string;
 	readonly changedAt: number | undefined;
+	/** Whether the node is a server that has stopped responding. */
 	readonly isLost: boolean;
 	/** Undefined for a lost server that has left the catalog. */
 	readonly summary?: BriefNodeSummary;
 }
 
-/** Returns the nodes of the catalog and the lost servers. */
+/** Returns the state of each node in the catalog, followed by the lost servers that are no longer in the catalog. */
 export function buildNodeStates(
 	summaries: readonly BriefNodeSummary[],
 	lost: readonly LostServerInfo[],

@@ -35,6 +35,8 @@ export function NodePage({ name }: { readonly name: string }) {
 	const live = useNode(name).value;
 	const { value: node } = live;
 
+	// Remember the node, so that its last state can be shown if it leaves the catalog. The node is undefined while it is
+	// loading, and null if it does not exist. The spread comes last, so that `removedAt` keeps its first value.
 	const last = useRef<{ readonly node: BriefNode; readonly removedAt?: Date } | undefined>(undefined);
 	if (node) last.current = { node };
 	else if (node === null && last.current !== undefined) last.current = { removedAt: new Date(), ...last.current };
@@ -78,7 +80,8 @@ function Details({ node }: { readonly node: BriefNode }) {
 	useTimelineHistory("node", name, node.Checks);
 	const checks = worstFirst(useFullChecks(name, "", selectChecks(node, "")));
 	const member = useMembers(name)?.get(name);
-	// Hide `consul-version`, because agents set it to the API version and not to their own.
+	// Hide `consul-version`, because disco's agents set it to the Consul API version that they implement, which could be
+	// mistaken for their own version.
 	const meta = metaPairs(node.Meta).filter((pair) => !pair.startsWith("consul-version="));
 
 	return (
@@ -175,6 +178,8 @@ function Instances({ node }: { readonly node: BriefNode }) {
 				{ label: "Port", width: 60, class: "quiet", cell: ({ Port }) => <code>{Port || ""}</code> },
 				{
 					...historyColumn,
+					// Changes to the node itself have no service ID. The default includes them, because they affect every
+					// instance.
 					cell: ({ ID, checks }) => <Bars spans={spansForChecks(checks, ({ ServiceID = ID }) => ServiceID === ID)} />,
 				},
 				{

@@ -35,7 +35,7 @@ function Nodes({ nodes }: { readonly nodes: readonly NodeState[] }) {
 		const { name, address, summary, isLost } = node;
 		const member = members?.get(name);
 		const texts = [[name, address, ...metaPairs(summary?.Meta)].join("\n").toLowerCase()];
-		// The servers' own service does not count.
+		// Each server is also registered as an instance of the `consul` service, which the UI hides. Do not count it.
 		const services = summary && Math.max(0, summary.ServiceCount - Number(isServer(member)));
 		return {
 			...node,

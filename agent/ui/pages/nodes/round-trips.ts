@@ -8,8 +8,8 @@ interface RoundTrip {
 }
 
 /**
- * Describes the estimated round-trip times from a node to the others. Estimates appear a few minutes after an agent
- * joins.
+ * Describes the estimated round-trip times from a node to the nearest and the farthest other node, and their median.
+ * The text is empty until estimates exist, which takes a few minutes after an agent joins.
  */
 export function useRoundTrips(node: string): string {
 	const read = useRead((signal) => fetchJson<readonly NodeCoordinate[]>("v1/coordinate/nodes", signal), [node]);
@@ -25,7 +25,10 @@ function formatMs(ms: number): string {
 	return `${ms.toFixed(ms < 10 ? 2 : 0)} ms`;
 }
 
-/** Returns the other nodes with comparable coordinates, nearest first. */
+/**
+ * Returns the round-trip times to the other nodes, nearest first. Coordinates can be compared only within a network
+ * segment, so nodes in other segments are left out.
+ */
 function roundTripsFrom(name: string, coordinates: readonly NodeCoordinate[]): readonly RoundTrip[] {
 	const own = coordinates.filter(({ Node }) => Node === name);
 	return coordinates

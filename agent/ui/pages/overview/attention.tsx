@@ -21,7 +21,8 @@ interface Row {
 }
 
 /**
- * Lists the problems in the agent's status, worst first. A problem that is only a detail of another one gets no row.
+ * Lists the problems that the agent reports, worst first. Problems that only add detail to another one are left out,
+ * unless there are no others.
  */
 export function Attention() {
 	const open = useSignal<ReadonlySet<string>>(new Set());
@@ -29,6 +30,8 @@ export function Attention() {
 	const main = all.some(({ IsDetail }) => !IsDetail) ? all.filter(({ IsDetail }) => !IsDetail) : all;
 	if (main.length === 0) return null;
 
+	// The agent limits how many problems it lists, but counts all of them. If a count exceeds the listed number, some are
+	// missing.
 	const counts = verdict.value?.Counts ?? {};
 	const isTruncated = main.some(({ Code }) => (counts[Code] ?? 0) > all.filter((each) => each.Code === Code).length);
 
@@ -105,6 +108,7 @@ function toRow(problem: Problem, at: number, all: readonly Problem[]): Row {
 	// message.
 	const service =
 		Subject.Kind === "service" && Instances ? services.value.find(({ name }) => name === Subject.Name) : undefined;
+	// Several problems may have the same code and subject, so they are numbered to make the row keys unique.
 	const duplicates = all.slice(0, at).filter((other) => other.Code === Code && other.Subject.Name === Subject.Name);
 
 	return {

@@ -31,7 +31,10 @@ const problemWords = [
 	["maintenance", "in maintenance"],
 ] as const;
 
-/** `note` is shown if no row has a problem. */
+/**
+ * A tile that shows how many of the rows are healthy, and how many have each kind of problem. `note` is shown if none
+ * has a problem.
+ */
 function Total({ label, rows, note }: { readonly label: string; readonly rows: States; readonly note: string }) {
 	const problems = problemWords
 		.map(([state, word]) => ({ state, word, number: countInState(rows, state) }))
@@ -62,11 +65,16 @@ function Total({ label, rows, note }: { readonly label: string; readonly rows: S
 	);
 }
 
-/** Plots the samples taken since the tab was opened, because the balancers report only the current rate. */
+/**
+ * A tile with the current request rate. Its chart covers only the time since the tab was opened, because it is drawn
+ * from the rates that the tab has polled.
+ */
 function Traffic() {
 	const traffic = sumTraffic(routes.value);
+	// A line needs at least two points.
 	const samples = rates.value.length < 2 ? [traffic.RequestsPerSecond, traffic.RequestsPerSecond] : rates.value;
 	const top = Math.max(1, ...samples);
+	// Scale the samples to the 100 by 20 view box, from y = 19 for zero up to y = 4 for the highest rate.
 	const points = samples.map((each, at) => `${(100 * at) / (samples.length - 1)} ${19 - (15 * each) / top}`).join("L");
 
 	return (

@@ -53,6 +53,7 @@ function describeTolerance(tolerance: number | undefined): string {
 		: `${pluralize(tolerance, "server")} can fail safely.`;
 }
 
+/** Summarizes all lost servers. The time and the buttons refer to the first of them. */
 function LossSummary({ first: { name, sinceMs } }: { readonly first: LostServerInfo }) {
 	const instances = lostServers.value.reduce((sum, server) => sum + server.instances, 0);
 	const them = lostServers.value.length === 1 ? "it" : "them";

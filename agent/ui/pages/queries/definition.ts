@@ -1,6 +1,7 @@
 import type { PreparedQuery } from "../../../../lib/api/index.ts";
 import { type Field, splitList, type Values } from "../../components/fields.ts";
 
+/** The only type of query template that exists. It matches all names that begin with the query's name. */
 const templateType = "name_prefix_match";
 
 /** Returns the form fields for a query. */
@@ -21,7 +22,7 @@ export function buildFields(query: PreparedQuery | undefined): readonly Field[] 
 			name: "near",
 			label: "Near",
 			initial: service.Near,
-			hint: "Nearest first: a node, _agent, or _ip for the client.",
+			hint: "Sort by distance to a node, _agent or _ip (client).",
 		},
 		{
 			name: "nearest",
@@ -58,6 +59,7 @@ export function buildQuery(values: Values, existing: PreparedQuery | undefined):
 	if (!/^\d{0,4}$/.test(nearest)) throw new Error("The number of nearest datacenters must be a whole number.");
 
 	const datacenters = splitList(values["datacenters"]);
+	// Drop the existing list of datacenters, so that it is removed if the user has emptied the field.
 	const { Datacenters: _, ...failover } = existing?.Service.Failover ?? {};
 
 	return {

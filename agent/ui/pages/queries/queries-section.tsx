@@ -44,6 +44,7 @@ export function QueriesSection() {
 						);
 					}
 					if (queries.length > 0) return <List queries={queries} />;
+					// Do not claim that no queries exist if ACLs may be hiding them.
 					if (live.isPartial || isAnonymous()) return undefined;
 
 					return (
@@ -93,6 +94,7 @@ function describeRule({ Service: { Service: service, Tags: tags, Near: near } }:
 	return `${service}${tagged}${near ? `, nearest to ${near} first` : ""}`;
 }
 
+/** Describes the datacenters that a query falls back to: `tries the nearest 2 datacenters, dc3`. */
 function describeFailover({ Service: { Failover: failover } }: PreparedQuery): string {
 	const { NearestN: count, Datacenters: named, Targets: targets } = failover ?? {};
 	const nearest = count ? [`the nearest ${count === 1 ? "datacenter" : `${count} datacenters`}`] : [];

@@ -10,7 +10,7 @@ import { linkTo, navigate } from "../../router.ts";
 import { buildFields, buildQuery } from "./definition.ts";
 import { QueryTester } from "./query-tester.tsx";
 
-/** Shows a query's definition, and lets the user try it out. */
+/** Shows a query's definition, and lets the user edit and test it. Without a query, shows the form for a new one. */
 export function QueryPage({ query }: { readonly query: PreparedQuery | undefined }) {
 	const name = query?.Name ?? "";
 	const refusal = refusalFor({ Resource: "query", Access: "write", Segment: name }).value;

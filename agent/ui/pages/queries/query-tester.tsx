@@ -3,6 +3,7 @@ import type { DnsAnswer, PreparedQuery, PreparedQueryAnswer } from "../../../../
 import { type QueryTestResult as Result, tryQuery } from "../../api/queries.ts";
 import { Form } from "../../components/form.tsx";
 import { linkTo } from "../../router.ts";
+import { pluralize } from "../../words.ts";
 
 /** Executes the query, and shows what clients get over HTTP and over DNS. */
 export function QueryTester({ query }: { readonly query: PreparedQuery }) {
@@ -27,6 +28,7 @@ export function QueryTester({ query }: { readonly query: PreparedQuery }) {
 				verb="Execute"
 				shortcut="t"
 				run={async ({ name: typed = "", near = "" }) => {
+					// A template matches many names, so it is executed by the name that the user entered.
 					result.value = await (isTemplate ? tryQuery(typed, typed, near) : tryQuery(id, name || id, near));
 				}}
 			/>
@@ -46,13 +48,13 @@ function Instances({
 	Failovers: failovers,
 	Service: service,
 }: PreparedQueryAnswer) {
-	const where = failovers > 0 ? ` in ${datacenter}, after ${failovers} other datacenters had none` : "";
+	const where = failovers > 0 ? ` in ${datacenter}, after ${pluralize(failovers, "failover")}` : "";
 	if (nodes.length === 0) return <p>No healthy instance of {service} was found.</p>;
 
 	return (
 		<>
 			<h3>
-				{nodes.length === 1 ? "1 instance" : `${nodes.length} instances`} of {service}
+				{pluralize(nodes.length, "instance")} of {service}
 				{where}
 			</h3>
 			<ol class="box entries">
@@ -74,6 +76,7 @@ function Instances({
 
 const shownMax = 20;
 
+/** Shows the records of a DNS response in zone file format, or its response code if it has none. */
 function Dns({ Name: name, Code: code, Answers: answers, Additional: additional, UDPAnswerLimit: limit }: DnsAnswer) {
 	const lines = [...answers, ...additional].map((each) => `${each.Name}. ${each.TTL} IN ${each.Type} ${each.Data}`);
 

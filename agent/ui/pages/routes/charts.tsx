@@ -5,6 +5,7 @@ import { usePolled } from "../../api/consumers.ts";
 import { fetchJson } from "../../api/request.ts";
 import { axisTop, buildChart, type Chart, type Point, polylinePoints } from "./history.ts";
 
+/** The charts of a route: the field of `Point` that each one plots, and its title. */
 const panels = [
 	["Requests", "Requests per second"],
 	["Errors", "Errors per second"],
@@ -13,6 +14,7 @@ const panels = [
 	["ClientErrors", "4xx responses per second"],
 ] as const;
 
+/** Marks are vertical lines for events. This maps each kind of event to the state whose colour its line has. */
 const markStates = { deployment: "maintenance", ejection: "critical", readmission: "none" };
 const marksShownMax = 8;
 
@@ -28,7 +30,8 @@ export function Charts({ route }: { readonly route: MergedRoute }) {
 
 	const silent = value?.Silent.join(", ");
 	const placeholder = value ? "No traffic in the last hour." : "Loading";
-	const notice = failure?.message ?? (silent ? `The traffic at ${silent} is unknown.` : !chart && placeholder);
+	// Show the most important notice: a failed read, then balancers that did not respond, then the absence of a chart.
+	const notice = failure?.message ?? (silent ? `No traffic data from ${silent}.` : !chart && placeholder);
 	if (chart === undefined) return <p class="charts quiet">{notice}</p>;
 
 	const lines = chartLines(chart);
@@ -56,7 +59,10 @@ export function Charts({ route }: { readonly route: MergedRoute }) {
 	);
 }
 
-/** Returns the lines of a chart. Ejected instances are red, and the others cycle through the remaining colours. */
+/**
+ * Returns the lines of a chart: the total, and one for each instance. Instances that the balancer ejected for failing
+ * requests are red, and the others cycle through the remaining colours.
+ */
 function chartLines({ total, instances, marks }: Chart) {
 	const colors = ["accent", "passing-bar", "maintenance-bar", "warning-bar", "text"];
 	const instanceLines = instances.map((instance, at) => {
@@ -70,7 +76,9 @@ interface PanelProps {
 	readonly chart: Chart;
 	readonly column: keyof Point;
 	readonly title: string;
-	/** The step under the pointer, shared by all panels. */
+	/**
+	 * The index of the time step under the pointer. All panels share it, so that they show values for the same moment.
+	 */
 	readonly cursor: Signal<number | undefined>;
 }
 

@@ -12,7 +12,7 @@ export function FailedRequests({ route, service }: { readonly route: string; rea
 	const query = new URLSearchParams({ route, limit: String(shownMax) });
 	const { value, failure } = usePolled((signal) => fetchJson<RequestLog>(`v1/disco/requests?${query}`, signal));
 
-	// Services of different projects may have the same address.
+	// Filter by service as well, because routes in different projects may have the same address.
 	const requests =
 		value?.Requests.filter(({ Service }) => Service === service)
 			.slice(-shownMax)
@@ -37,7 +37,7 @@ export function FailedRequests({ route, service }: { readonly route: string; rea
 			{requests.length + notices.length === 0 && <p class="quiet">None have been logged.</p>}
 			{requests.length === shownMax && (
 				<p class="quiet">
-					<code>disco routes log</code> also shows older ones.
+					Run <code>disco routes log</code> for older ones.
 				</p>
 			)}
 		</div>

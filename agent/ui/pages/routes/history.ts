@@ -1,7 +1,7 @@
 import type { TrafficHistory, TrafficReport, TrafficSeries } from "../../../../lib/api/index.ts";
 import type { MergedRoute } from "../../../../lib/routes/merge.ts";
 
-/** One step of a chart. Requests and errors are per second. */
+/** The values of a chart at one time step. Requests and errors are rates per second. */
 export type Point = Record<keyof TrafficSeries, number>;
 
 /** The history of a route, summed over all balancers. */
@@ -10,8 +10,8 @@ export type Chart = NonNullable<ReturnType<typeof buildChart>>;
 const hourMs = 3_600_000;
 
 /**
- * Sums the histories of all balancers, using the longest step among them. Returns undefined if the route has had no
- * traffic.
+ * Sums the histories that all balancers have for a route, over the last hour at most. Balancers may use time steps of
+ * different lengths, so the chart uses the longest. Returns undefined if the route has had no traffic.
  */
 export function buildChart(report: TrafficReport | undefined, route: Pick<MergedRoute, "Address" | "Project">) {
 	const histories = (report?.Balancers ?? [])
@@ -26,6 +26,7 @@ export function buildChart(report: TrafficReport | undefined, route: Pick<Merged
 	const firstMs = Math.max(endMs - hourMs, Math.min(...histories.map(({ StartMs }) => StartMs)));
 	const startMs = firstMs - (firstMs % stepMs);
 
+	// Builds the points of one line. `pick` selects the line's series from each balancer's history.
 	const sum = (pick: (history: TrafficHistory) => TrafficSeries | undefined) =>
 		Array.from({ length: Math.ceil((endMs - startMs) / stepMs) }, (_, at) => {
 			const point = { Requests: 0, ClientErrors: 0, Errors: 0, MeanMs: 0, Open: 0 };
@@ -46,6 +47,10 @@ export function buildChart(report: TrafficReport | undefined, route: Pick<Merged
 	};
 }
 
+/**
+ * Adds one balancer's traffic to the point that starts at `fromMs`. The chart's step (`stepMs`) may span several of the
+ * balancer's own steps (`StepMs`).
+ */
 function addStep(
 	point: Point,
 	history: TrafficHistory,
@@ -54,6 +59,7 @@ function addStep(
 	stepMs: number,
 ): void {
 	const { StartMs, EndMs, StepMs } = history;
+	// The last step may be incomplete.
 	const lengthMs = Math.min(stepMs, EndMs - fromMs);
 	let open = 0;
 
@@ -64,13 +70,17 @@ function addStep(
 		point.Requests += rate("Requests");
 		point.ClientErrors += rate("ClientErrors");
 		point.Errors += rate("Errors");
+		// Update the running mean, weighted by the number of requests.
 		point.MeanMs += ((value("MeanMs") - point.MeanMs) * rate("Requests")) / (point.Requests || 1);
 		open = Math.max(open, value("Open"));
 	}
 	point.Open += open;
 }
 
-/** Returns the points of an SVG line in a 100 by 100 box. Each step is a horizontal segment. */
+/**
+ * Returns the points of an SVG line in a 100 by 100 box, whose top edge stands for `axisMax`. Each step is a horizontal
+ * segment.
+ */
 export function polylinePoints(points: readonly Point[], column: keyof Point, top: number): string {
 	const width = 100 / points.length;
 	return points
@@ -81,7 +91,7 @@ export function polylinePoints(points: readonly Point[], column: keyof Point, to
 		.join(" ");
 }
 
-/** Returns a round number for the top of an axis. */
+/** Returns the value for the top of the y-axis: the highest value, rounded up to one significant digit. */
 export function axisTop(points: readonly Point[], column: keyof Point): number {
 	const highest = Math.max(...points.map((point) => point[column])) || 1;
 	const unit = 10 ** Math.floor(Math.log10(highest));

@@ -12,8 +12,8 @@ import { formatErrorRate, formatRate } from "./traffic.ts";
 
 const instancesMax = 12;
 /**
- * The height of an instance and the gap below it. They match the style sheet, so that the lines can be drawn without
- * measuring.
+ * The height of an instance's row, and the gap below it. They must match the style sheet, because the connecting lines
+ * are drawn from these numbers without measuring the rows.
  */
 const [targetPx, gapPx] = [32, 4];
 
@@ -28,13 +28,15 @@ const isServing = ({ State, Reachable }: RouteInstanceReport) => State === "read
 export function Path({ route, reason }: { readonly route: MergedRoute; readonly reason: string }) {
 	const { Address, Service, Certificate, Options, Balancers, Instances, Problems, Traffic } = route;
 
+	// Sort the serving instances first, and move the last ones into `shown`. If there are too many instances, this hides
+	// serving ones before failing ones.
 	const hidden = Instances.toSorted((a, b) => Number(isServing(b)) - Number(isServing(a)) || (a.ID < b.ID ? -1 : 1));
-	// Failing instances sort last, so they are always shown.
 	const shown = hidden.splice(-instancesMax);
 	const height = Math.max(0, shown.length * (targetPx + gapPx) - gapPx);
 
-	// If several instances are failing, it is unknown which one the reason belongs to.
-	const { code, lead } = parseCause(Instances.filter(({ State }) => State === "critical").length === 1 ? reason : "");
+	// Use the reason only if exactly one instance is failing, because otherwise it is unknown which one it belongs to.
+	const hasOneFailure = Instances.filter(({ State }) => State === "critical").length === 1;
+	const { code, lead } = parseCause(hasOneFailure ? reason : "");
 	const failure = `${code} ${lead.replace(/[:,]$/, "")}`.trim() || "Check fails";
 	const validity = certificateText(route, Date.now());
 
@@ -45,6 +47,7 @@ export function Path({ route, reason }: { readonly route: MergedRoute; readonly 
 		...(route.Warnings ?? []).map((warning) => `Warning: ${warning}`),
 	];
 
+	// Describe how the balancers reach the instances on other machines, as distinct pairs of a node and a description.
 	const remotePaths = shown.flatMap((each) =>
 		describeRequestPaths({ ...each, Ways: each.Ways?.filter(({ Way }) => Way !== "local") ?? [] }).map((way) => [
 			each.Node,
@@ -125,6 +128,7 @@ interface StageProps {
 	readonly children: ComponentChildren;
 }
 
+/** A box in the diagram: the domain or the balancers. */
 function Stage({ title, icon, name, children }: StageProps) {
 	return (
 		<div>
@@ -156,8 +160,10 @@ interface TargetProps {
 	readonly failure: string;
 }
 
+/** The row for one instance, with its traffic, or with the reason why it receives none. */
 function Target({ instance, service, failure }: TargetProps) {
 	const { ID, Node, Address, State, Problem, Traffic, Ejected } = instance;
+	// A draining instance was taken out of service on purpose, unless the balancer ejected it for failing requests.
 	const state = isServing(instance) ? "passing" : State === "draining" && !Ejected ? "maintenance" : "critical";
 	// An instance can pass its checks and still fail its requests.
 	const failsMost = state === "passing" && 2 * Traffic.ErrorsPerSecond > Traffic.RequestsPerSecond;

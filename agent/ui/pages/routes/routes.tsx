@@ -9,7 +9,7 @@ import { List } from "../../components/list.tsx";
 import { Loaded, Title } from "../../components/page.tsx";
 import { Reason, StateIcon, StateText } from "../../components/state.tsx";
 import { linkTo } from "../../router.ts";
-import { capitalize } from "../../words.ts";
+import { capitalize, pluralize } from "../../words.ts";
 import { summarizeStates } from "../summary.ts";
 import { Charts } from "./charts.tsx";
 import { FailedRequests } from "./failed-requests.tsx";
@@ -40,13 +40,14 @@ export function RoutesPage() {
 				({ Host, RoutesLeftOut }) =>
 					RoutesLeftOut > 0 && (
 						<p key={Host} class="notice">
-							The balancer on {Host} has {RoutesLeftOut} more routes.
+							The balancer on {Host} has {pluralize(RoutesLeftOut, "unlisted route")}.
 						</p>
 					),
 			)}
 			<Loaded live={liveVerdict.value}>
 				{() => {
 					if (routes.value.length > 0) return <Routes />;
+					// Do not claim that no routes exist if a balancer has a problem, or if ACLs may be hiding them.
 					if (notices.length > 0 || liveVerdict.value.isPartial) return undefined;
 
 					return balancers.value.length === 0 ? (
@@ -131,6 +132,7 @@ function Routes() {
 	);
 }
 
+/** Shows how many of a route's instances are ready, or that the balancers have rejected the route. */
 function Instances({ State, Ready, Total }: MergedRoute) {
 	const text = State === "refused" ? "Refused" : `${Ready} of ${Total}`;
 	return Ready > 0 && Ready === Total ? text : <StateText state={Ready === 0 ? "critical" : "warning"} text={text} />;

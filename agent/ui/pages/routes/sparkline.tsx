@@ -9,10 +9,10 @@ import { axisTop, buildChart, polylinePoints } from "./history.ts";
 /** The routes whose rows are rendered. A long list renders only the rows near the viewport. */
 const renderedRoutes = new Set<MergedRoute>();
 
-/** Reads the summaries of all rendered rows in one request. */
+/** Polls the traffic summaries of all routes whose rows are rendered, in one request. */
 export function useSummaries(): TrafficReport | undefined {
 	return usePolled((signal) => {
-		// The agent rejects a request without a route.
+		// The agent rejects a request that names no route, so send an empty address until a row has been rendered.
 		const addresses =
 			renderedRoutes.size === 0 ? [""] : [...renderedRoutes].slice(-trafficSubjectsMax).map(({ Address }) => Address);
 		const query = new URLSearchParams(addresses.map((address) => ["route", address]));

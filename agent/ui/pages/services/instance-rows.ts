@@ -12,8 +12,12 @@ export interface InstanceRow {
 	readonly node: string;
 	readonly address: string;
 	readonly state: State;
+	/** The lowercase texts that the filter searches. */
 	readonly texts: readonly string[];
-	/** An instance is either in the catalog, or was lost with a server. */
+	/**
+	 * Exactly one of these is set: `entry` if the instance is in the catalog, or `server` if it was removed with a lost
+	 * server.
+	 */
 	readonly entry?: BriefEntry;
 	readonly server?: LostServerInfo;
 }
@@ -28,12 +32,14 @@ export function toInstanceRow(entry: BriefEntry): InstanceRow {
 }
 
 /**
- * Returns rows for the instances of a lost server. Their IDs come from `changes`. If the loss is older than those, one
- * row stands for them all.
+ * Returns rows for the instances that were removed with a lost server. They are no longer in the catalog, so their IDs
+ * and addresses are taken from the timeline (`changes`). If the timeline does not reach back to the loss, one row
+ * stands for all of them.
  */
 export function buildLostRows(server: LostServerInfo, changes: readonly TimelineEntry[]): readonly InstanceRow[] {
 	const { name: node } = server;
 	const removed = changes.filter((change) => change.Kind === "service" && isCausedByLoss(server, change));
+	// The previous value of a removed instance begins with its address.
 	const known = new Map(removed.map(({ ServiceID: id = "", Before: before }) => [id, before?.split(" ", 1)[0] ?? ""]));
 
 	return [...(known.size > 0 ? known : [["", ""] as const])].map(([id, address]) => {

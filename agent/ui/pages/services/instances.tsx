@@ -46,8 +46,8 @@ export function Instances({ service, instances, opened }: InstancesProps) {
 	const all = [...instances.map(toInstanceRow), ...servers.flatMap((server) => buildLostRows(server, loadedChanges()))];
 	const matching = applyFilter(all, currentFilter());
 
-	// The search links here with a filter, so the bar must show while a filter is active. It stays after the filter is
-	// cleared, because it has the focus.
+	// Show the filter bar for a long list, and whenever a filter hides rows, because the global search links here with a
+	// filter in the URL. Once shown, the bar stays, so that it does not vanish while the user is clearing it.
 	const hasFilter = useRef(false);
 	hasFilter.current ||= instances.length > unfilteredMax || matching.length < all.length;
 
@@ -114,9 +114,11 @@ export function Instances({ service, instances, opened }: InstancesProps) {
 	);
 }
 
+/** Returns the history of an instance. For an instance on a lost server, the time since the loss is shown as down. */
 function rowSpans({ entry, node, id, server }: InstanceRow): readonly Span[] {
 	const spans = spansForChecks(
 		entry?.Checks ?? [],
+		// Changes to the node itself have no service ID. They are included, because they affect every instance.
 		(change) => change.Node === node && (change.ServiceID ?? id) === id,
 	);
 	if (server === undefined) return spans;
@@ -140,6 +142,10 @@ function InstanceState({ row }: { readonly row: InstanceRow }) {
 	);
 }
 
+/**
+ * Returns the keys of the rows that start expanded: the one in the URL, or else the first few with a failure or
+ * warning.
+ */
 function initiallyOpen(rows: readonly InstanceRow[], opened: string): ReadonlySet<string> {
 	if (opened !== "") return new Set([opened]);
 	const unhealthy = rows.filter(({ state, entry }) => entry !== undefined && severity[state] <= severity.warning);

@@ -31,6 +31,8 @@ export function ServicePage({ name, instance }: ServicePageProps) {
 	const { value: instances = [] } = live;
 	const hasLost = lostServers.value.some(({ services }) => services.includes(name));
 
+	// Remember the instances, so that their last state can be shown after all of them are deregistered. The spread comes
+	// last, so that `removedAt` keeps its first value.
 	const last = useRef<{ readonly instances: readonly BriefEntry[]; readonly removedAt?: Date }>({ instances: [] });
 	if (instances.length > 0 || hasLost) last.current = { instances };
 	else if (live.value !== undefined) last.current = { removedAt: new Date(), ...last.current };

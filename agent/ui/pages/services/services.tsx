@@ -19,6 +19,7 @@ interface Row extends ServiceState {
 	readonly tags: readonly string[];
 	/** The address of its first route. */
 	readonly address: string | undefined;
+	/** The lowercase texts that the filter searches. */
 	readonly texts: readonly string[];
 }
 
@@ -28,8 +29,9 @@ export function ServicesPage() {
 	const isFiltered = getParameter("filter") !== "";
 	const details = useServiceSearchTexts(isFiltered);
 
-	const served = routes.value.filter(({ route: routeColumn }) => routeColumn.State !== "refused").reverse();
-	const addresses = new Map(served.map(({ route: routeColumn }) => [routeColumn.Service, routeColumn.Address]));
+	// The routes are reversed so that the first route of each service wins in the map.
+	const served = routes.value.filter(({ route }) => route.State !== "refused").reverse();
+	const addresses = new Map(served.map(({ route }) => [route.Service, route.Address]));
 
 	const rows = services.value.map(({ name, state, health, reason, changedAt, summary }): Row => {
 		const [tags, address] = [summary?.Tags ?? [], addresses.get(name)];
@@ -44,6 +46,7 @@ export function ServicesPage() {
 			</Title>
 			<Loaded live={live}>
 				{() =>
+					// Do not claim that no services exist if ACLs may be hiding them.
 					rows.length > 0 ? (
 						<Services rows={rows} hasRoutes={addresses.size > 0} />
 					) : live.isPartial || isAnonymous() ? undefined : (

@@ -6,7 +6,7 @@ import { Section } from "../../components/page.tsx";
 import { Badge } from "../../components/state.tsx";
 import { Time } from "../../components/time.tsx";
 
-/** The body of `/v1/disco/dev`. */
+/** The response of `/v1/disco/dev`. */
 interface DevStatus {
 	readonly Proxy: ProxyStatus | null;
 	readonly Events: readonly { readonly Time: string; readonly Text: string }[];
@@ -87,7 +87,7 @@ async function poll(signal: AbortSignal, show: (status: DevStatus) => void): Pro
 		try {
 			if (!document.hidden) show((await fetchJson<DevStatus>("v1/disco/dev", signal)).value);
 		} catch {
-			// The header already says that the agent cannot be reached.
+			// The sidebar already shows that the agent is unreachable.
 		}
 		await pause(pollMs);
 	}

@@ -14,6 +14,7 @@ import { Dev } from "./dev.tsx";
 
 const example = "disco-template -template web.ctmpl:web.conf";
 
+/** Maps the state of a file that a tool renders to a health state and a label. */
 const states: Readonly<Record<ToolFile["State"], readonly [State, string]>> = {
 	rendered: ["passing", "Up to date"],
 	waiting: ["warning", "Waiting"],
@@ -66,7 +67,7 @@ function Tools({ tools }: { readonly tools: readonly Tool[] }) {
 			keyOf={toolKey}
 			nameOf={(tool) => `${tool.Name} on ${tool.Host}`}
 			open={open}
-			details={(tool) => <Files tool={tool} />}
+			details={(tool) => <ToolDetails tool={tool} />}
 			columns={[
 				{
 					label: "Tool",
@@ -105,7 +106,8 @@ function toolKey({ Name, Host, ID }: Tool): string {
 	return `${Name}-${Host}-${ID}`;
 }
 
-function Files({ tool }: { readonly tool: Tool }) {
+/** The details of a tool: its problems, the files that it writes, and the agent that it uses. */
+function ToolDetails({ tool }: { readonly tool: Tool }) {
 	const { Name: name, Host: host, ID: id, Node: node, Files: files, Problems: problems = [] } = tool;
 	return (
 		<div class="check">

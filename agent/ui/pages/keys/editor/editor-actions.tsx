@@ -1,6 +1,7 @@
 import type { KvChanges } from "../../../../../lib/api/index.ts";
 import { baseName, isFolder, parentFolder } from "../../../api/key-names.ts";
 import {
+	type BulkOptions,
 	copyKeys,
 	deleteKey,
 	deleteKeys,
@@ -27,19 +28,22 @@ import { linkToKey } from "../link.ts";
 import { displayText } from "../text.ts";
 import { refreshTree } from "../tree.tsx";
 
-/** If an action affects more keys than this, the user must type the folder's name to confirm. */
+/** If a deletion affects more keys than this, the user must type the name of the first selected entry to confirm. */
 const keysWithoutTypingMax = 100;
 /** Maximum number of names that a dialog lists. */
 const listedNamesMax = 5;
 const readMaxMs = 10_000;
-/** Maximum size of a file that the page reads. The agent's own default limits are lower. */
+/**
+ * Maximum size of a file that the user can upload or import. It only protects the browser, because the agent's default
+ * limits are lower.
+ */
 const fileBytesMax = 16 * 1024 ** 2;
 
 const noteField = { label: "Note" };
 
 /**
- * Asks for the author name that is stored with the change. If ACLs are enabled, the token's description is used
- * instead.
+ * A field for the author name that is stored with the change. It is hidden if ACLs are enabled, because the token's
+ * description is stored instead.
  */
 export function Author() {
 	if (settings.acls) return null;
@@ -56,12 +60,14 @@ export function Author() {
 }
 
 /**
- * Reports a write to one key. Offers to undo it, unless it changed nothing or someone else has written the key since.
+ * Shows a notice after a write to one key. The notice offers to undo the write, unless it changed nothing or someone
+ * else has written the key since.
  */
 export async function reportWrite(text: string, { key, bytes, index }: NewValue): Promise<void> {
 	refreshTree();
 
-	// The write succeeded, even if the key cannot be read now.
+	// Read the key back to learn the index of the write, which is needed to undo it. If the read fails, the write is
+	// still reported, but cannot be undone.
 	const value = await readKey(key, AbortSignal.timeout(readMaxMs)).then(
 		(read) => read.value,
 		() => null,
@@ -76,6 +82,7 @@ async function undo(index: number): Promise<void> {
 	refreshTree();
 }
 
+/** Shows a notice that counts the keys that a bulk change affected, and offers to undo the change if possible. */
 function reportChanges({ Index: index, New: created, Changed: changed, Deleted: deleted }: KvChanges): void {
 	refreshTree();
 
@@ -86,6 +93,7 @@ function reportChanges({ Index: index, New: created, Changed: changed, Deleted: 
 	] as const;
 	const texts = done.filter(([, names]) => names.length > 0).map(([verb, names]) => `${countKeys(names)} ${verb}`);
 
+	// The index is 0 if nothing was written.
 	const canUndo = index !== 0 && deleted.length <= writtenKeysMax;
 	notify(`${texts.join(", ") || "Nothing changed"}.`, canUndo ? () => undo(index) : undefined);
 }
@@ -94,7 +102,7 @@ function countKeys({ length: count }: readonly string[]): string {
 	return count === 1 ? "1 key" : `${count.toLocaleString()} keys`;
 }
 
-/** Writes a value, unless the key has changed since the page read it. */
+/** Writes a value. Throws if the key has changed since the page read it. */
 async function replace(value: NewValue, reason: string): Promise<void> {
 	if (!(await writeKey(value, reason))) throw conflictError();
 }
@@ -103,6 +111,7 @@ function conflictError(): Error {
 	return new Error("Nothing was written, because someone else changed the key. Close this dialog to see their value.");
 }
 
+/** Asks for a name and opens its page. A folder is created immediately, but a key only when its value is saved. */
 export function askForNewKey(folder: string): void {
 	confirmAction({
 		title: "New key",
@@ -121,6 +130,7 @@ export function askForNewKey(folder: string): void {
 	});
 }
 
+/** Asks for the new name of a key or folder, shows a preview, and then copies or moves it. */
 export function askForCopy(from: string, isMove: boolean): void {
 	const verb = isMove ? "Move" : "Copy";
 	confirmAction({
@@ -137,27 +147,31 @@ export function askForCopy(from: string, isMove: boolean): void {
 			const to = resolveNewName(from, typed);
 			if (to === from || typed === "") throw new Error("Type another name.");
 
-			const copy = (dry: boolean, overwrite: boolean) => copyKeys(from, to, { move: isMove, dry, overwrite });
-			confirmChanges(
-				{ title: `${verb} ${from} to ${to}`, verb, effect: "" },
-				await copy(true, true),
-				async (overwrite) => {
-					const changes = await copy(false, overwrite);
-					navigate(linkToKey(to));
-					return changes;
-				},
-			);
+			const copy = (options: BulkOptions) => copyKeys(from, to, { move: isMove, ...options });
+			const preview = await copy({ dry: true, overwrite: true });
+
+			confirmChanges({ title: `${verb} ${from} to ${to}`, verb, effect: "" }, preview, async (overwrite) => {
+				const changes = await copy({ overwrite });
+				navigate(linkToKey(to));
+				return changes;
+			});
 		},
 	});
 }
 
-/** Returns the full new name of a key or folder. A key that moves into another folder keeps its last segment. */
+/**
+ * Returns the full new name of a key or folder, given the name that the user typed. A folder gets its trailing slash if
+ * that is missing. If the user typed a folder for a key, the key keeps its last segment.
+ */
 function resolveNewName(from: string, typed: string): string {
 	if (isFolder(from) === isFolder(typed)) return typed;
 	return isFolder(from) ? `${typed}/` : typed + baseName(from);
 }
 
-/** Shows a preview of the changes, and applies them once the user confirms. */
+/**
+ * Shows a preview of the changes, and applies them once the user confirms. `run` may overwrite keys only if the preview
+ * showed that it would.
+ */
 function confirmChanges(
 	{ title, verb, typed, effect }: Omit<Action, "run">,
 	preview: KvChanges,
@@ -183,7 +197,7 @@ function listEffects({ New: created, Changed: changed, Equal: equal, Deleted: de
 		["Creates", created],
 		["Overwrites", changed],
 		["Deletes", deleted],
-		["Leaves unchanged:", equal],
+		["Does not change", equal],
 	] as const;
 	return effects
 		.filter(([, names]) => names.length > 0)
@@ -199,7 +213,7 @@ function listEffects({ New: created, Changed: changed, Equal: equal, Deleted: de
 		));
 }
 
-/** Deletes keys, and folders with everything below them. */
+/** Asks for confirmation, then deletes keys, and folders with everything below them. */
 export async function askToDelete(names: readonly string[]): Promise<void> {
 	const preview = await deleteKeys(names, { dry: true });
 	const [first = ""] = names;
@@ -226,6 +240,7 @@ export async function askToDelete(names: readonly string[]): Promise<void> {
 	confirmChanges({ title, verb: "Delete", typed, effect }, preview, () => deleteKeys(names, {}));
 }
 
+/** Shows the difference from an earlier revision, and writes that revision's value once the user confirms. */
 export function askToRestore(revision: Revision, current: KeyValue | null, restored: () => void): void {
 	const { Key: key, bytes, flags } = revision;
 	const value = { key, bytes, flags, index: current?.index ?? 0 };
@@ -251,6 +266,7 @@ export function askToRestore(revision: Revision, current: KeyValue | null, resto
 /** Reverts the last change to a key. Other keys that were written in the same change are not affected. */
 export async function askToUndo({ key, index, createdAt, bytes }: KeyValue): Promise<void> {
 	const [last, before] = await readHistory(key, AbortSignal.timeout(readMaxMs));
+	// The history may have been trimmed. A single revision is enough only if it is the one that created the key.
 	if (last === undefined || (before === undefined && createdAt !== last.Index))
 		throw new Error("The previous value is not stored.");
 
@@ -273,7 +289,7 @@ export async function askToUndo({ key, index, createdAt, bytes }: KeyValue): Pro
 	});
 }
 
-/** Replaces a value with the content of a file. */
+/** Lets the user choose a file, and replaces a key's value with its content after a confirmation. */
 export async function askForFile(key: string, current: KeyValue | null): Promise<void> {
 	const file = await pickFile();
 	const value = {
@@ -322,7 +338,7 @@ export async function askForImport(folder: string): Promise<void> {
 	});
 }
 
-/** Returns whether all names in a file already start with the folder. */
+/** Returns whether all keys in an exported file already start with the folder, in which case they need no prefix. */
 function hasFolder(exported: string, folder: string): boolean {
 	const names = [...exported.matchAll(/"[Kk]ey":\s*("(?:[^"\\]|\\.)*")/g)].map(
 		([, name = '""']) => JSON.parse(name) as string,

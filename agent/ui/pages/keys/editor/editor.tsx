@@ -25,15 +25,17 @@ export interface EditKeyProps {
 interface Draft {
 	readonly base: KeyValue | null;
 	readonly text: string;
-	/** The flags are kept even if someone deletes the key. */
+	/** The flags to save. They are stored separately from `base`, so that they survive if someone deletes the key. */
 	readonly flags: string;
 }
 
 /**
- * Drafts, keyed by the key's URL because other datacenters may have the same key. They survive navigation to other
- * pages.
+ * The unsaved drafts, which survive navigation to other pages. They are indexed by URL rather than by key name, because
+ * other datacenters may have a key with the same name.
  */
 const drafts = new Map<string, Draft>();
+
+// Make the browser ask for confirmation before it closes a tab with unsaved drafts.
 addEventListener("beforeunload", (event) => {
 	if (drafts.size > 0) event.preventDefault();
 });
@@ -74,7 +76,7 @@ export function EditKey({ name, current, close }: EditKeyProps) {
 	};
 
 	useEffect(() => {
-		// Locking changes a key's index but not its value. The write needs the new index.
+		// Locking a key changes its index but not its value. Adopt the new index, or the check-and-set write would fail.
 		if (!hasConflict && base?.index !== current?.index) change({ base: current });
 	}, [current]);
 
@@ -95,6 +97,7 @@ export function EditKey({ name, current, close }: EditKeyProps) {
 		return () => opened.close();
 	}, []);
 
+	// Resolves a conflict by making the stored value the draft's new base, and putting `next` in the editor.
 	const rebase = (next: string, advice: string, original?: string) => {
 		change({ base: current, flags: current?.flags ?? draft.peek().flags });
 		hint.value = advice;
@@ -177,7 +180,10 @@ function decodeValue(value: KeyValue | null): string {
 	return new TextDecoder("utf-8", { ignoreBOM: true }).decode(value?.bytes);
 }
 
-/** Compares contents as well as indexes, because locking changes a key's index but not its value. */
+/**
+ * Returns whether two versions of a key have the same value and flags. Different indexes are not enough to tell,
+ * because locking a key changes its index but not its value.
+ */
 function isSame(a: KeyValue | null, b: KeyValue | null): boolean {
 	return (
 		a?.index === b?.index || (a !== null && b !== null && a.flags === b.flags && decodeValue(a) === decodeValue(b))
@@ -189,8 +195,8 @@ interface ConflictNoticeProps {
 	readonly current: KeyValue | null;
 	readonly mine: string;
 	/**
-	 * Rebases the draft on the current value and puts `text` in the editor. With `original`, highlights the differences
-	 * from it.
+	 * Makes the stored value the draft's new base, puts `text` in the editor, and shows `advice` above it. With
+	 * `original`, the editor highlights the differences from that text.
 	 */
 	readonly rebase: (text: string, advice: string, original?: string) => void;
 }
@@ -241,6 +247,7 @@ interface SaveOptions {
 	/** Returns the draft, including everything that has been typed so far. */
 	readonly latest: () => Draft;
 	readonly language: Language;
+	/** Called after the text has been written. */
 	readonly saved: () => void;
 }
 
@@ -292,6 +299,7 @@ async function askToSave({ name, latest, language, saved }: SaveOptions): Promis
 	});
 }
 
+/** Asks the agent to check the syntax of a text. If the check itself fails, `failure` is the reason. */
 async function findSyntaxErrors(text: string, language: Language) {
 	if (language === "text" || language === "properties") return { errors: [], failure: "" };
 	try {

@@ -1,10 +1,10 @@
 const indent = "  ";
-/** A string, a bracket, a separator, or a number or word. */
+/** Matches one JSON token: a string, a bracket, a separator, or a number or literal such as `true`. */
 const tokenPattern = /"[^"\\]*(?:\\.[^"\\]*)*"|[[\]{}:,]|[^\s"[\]{}:,]+/g;
 
 /**
- * Puts each member of a JSON text on its own line. Tokens are copied verbatim, because parsing and printing would
- * change long numbers. The text must be valid JSON.
+ * Puts each member of a JSON text on its own line. Tokens are copied verbatim, because parsing and serializing the text
+ * would round long numbers. The text must be valid JSON.
  */
 export function formatJson(text: string, lineBreak = "\n"): string {
 	const tokens = text.match(tokenPattern) ?? [];
@@ -18,6 +18,7 @@ export function formatJson(text: string, lineBreak = "\n"): string {
 		const next = tokens[at + 1];
 		if (token === "{" || token === "[") {
 			result += token;
+			// An empty object or array stays on one line.
 			if (next === "}" || next === "]") continue;
 			level += 1;
 			newLine();
@@ -34,5 +35,6 @@ export function formatJson(text: string, lineBreak = "\n"): string {
 		} else result += token === ":" ? ": " : token;
 	}
 
+	// Keep the final line break if the text has one.
 	return result + (/\r?\n$/.exec(text)?.[0] ?? "");
 }

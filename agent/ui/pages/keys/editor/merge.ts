@@ -6,8 +6,8 @@ function splitPieces(text: string): readonly string[] {
 }
 
 /**
- * Merges the changes that two people made to a text. Returns undefined if they changed the same part, or adjacent
- * parts.
+ * Performs a three-way merge of the changes that two people made to the text `base`. Returns undefined if they changed
+ * the same part, or adjacent parts, in different ways.
  */
 export function merge(base: string, mine: string, theirs: string): string | undefined {
 	const pieces = splitPieces(base);
@@ -24,6 +24,7 @@ export function merge(base: string, mine: string, theirs: string): string | unde
 	let last: (typeof changes)[number] | undefined;
 	for (const change of changes) {
 		const { from, to, text } = change;
+		// If both people made the same change, apply it only once.
 		const isSame = last !== undefined && last.from === from && last.to === to && last.text === text;
 		if (isSame) continue;
 		if (last !== undefined && from <= last.to) return undefined;

@@ -26,7 +26,7 @@ interface TextEditorOptions {
 	readonly search: () => void;
 }
 
-/** A text editor that preserves line breaks. */
+/** A CodeMirror editor that preserves the text's style of line breaks (LF or CRLF). */
 export interface TextEditor {
 	/**
 	 * Replaces the text as an undoable edit. With `original`, highlights the differences from it and offers to revert
@@ -46,8 +46,8 @@ export interface TextEditor {
 const highlightLengthMax = 100_000;
 
 /**
- * Opens an editor inside `parent`. It needs a shadow root, because the Content Security Policy forbids its style
- * elements elsewhere.
+ * Opens an editor inside `parent`. The editor lives in a shadow root, where CodeMirror can add its styles without a
+ * `<style>` element. The page's Content Security Policy forbids such elements.
  */
 export function openTextEditor(parent: HTMLElement, options: TextEditorOptions): TextEditor {
 	const { text, label, language, changed, save, search } = options;
@@ -64,7 +64,7 @@ export function openTextEditor(parent: HTMLElement, options: TextEditorOptions):
 			extensions: [
 				EditorState.lineSeparator.of(lineBreak),
 				EditorView.clipboardInputFilter.of((pasted) => pasted.replaceAll(/\r\n?|\n/g, lineBreak)),
-				// Browsers can focus it anyway, but accessibility checkers rely on the attribute.
+				// Browsers can focus the editor without `tabindex`, but accessibility checkers rely on the attribute.
 				EditorView.contentAttributes.of({ "aria-label": label, tabindex: "0" }),
 				EditorView.updateListener.of(({ docChanged: isChanged, state }) => {
 					if (isChanged) changed(state.sliceDoc());
@@ -97,8 +97,9 @@ export function openTextEditor(parent: HTMLElement, options: TextEditorOptions):
 			// Editor positions count each line break as one character, so search a text with single-character line breaks.
 			const text = view.state.doc.toString();
 			const lower = text.toLowerCase();
-			// A few letters get longer in lowercase, which would shift all later positions. In that case, the search is
-			// case-sensitive.
+
+			// The search ignores case by comparing lowercase texts. A few letters get longer in lowercase, which would shift
+			// all later positions, so a text with such letters is searched case-sensitively instead.
 			const [all, wanted] = lower.length === text.length ? [lower, words.toLowerCase()] : [text, words];
 
 			const found = all.indexOf(wanted, view.state.selection.main.to);
@@ -116,8 +117,8 @@ export function openTextEditor(parent: HTMLElement, options: TextEditorOptions):
 }
 
 /**
- * Marks the selection while the focus is elsewhere, such as in the search field. Browsers show it only while the editor
- * has the focus.
+ * Highlights the selection while the focus is elsewhere, such as in the search field. This is needed because browsers
+ * draw the selection only while the editor has the focus.
  */
 function markSelection(view: EditorView): DecorationSet {
 	const { from, to } = view.state.selection.main;
@@ -145,7 +146,8 @@ function mergeControls(kind: "accept" | "reject", run: (event: MouseEvent) => vo
 }
 
 /**
- * Returns the line break that a text uses. If it mixes several kinds, the others remain as characters within the lines.
+ * Returns CRLF if all line breaks in a text are CRLF, and otherwise LF. In a text with mixed line breaks, carriage
+ * returns therefore remain as characters within the lines and are saved unchanged.
  */
 function detectLineBreak(text: string): string {
 	return /\r\n/.test(text) && !/(?<!\r)\n|\r(?!\n)/.test(text) ? "\r\n" : "\n";
@@ -192,7 +194,10 @@ function* linesBetween(
 	}
 }
 
-/** The page's CSS variables apply inside the shadow root, but its classes do not. */
+/**
+ * The editor's styles. The page's CSS variables apply inside the shadow root but its classes do not, so the token
+ * colours are repeated here.
+ */
 const theme = EditorView.theme({
 	"&": {
 		color: "var(--text)",

@@ -2,14 +2,23 @@ export type Language = "json" | "yaml" | "hcl" | "toml" | "properties" | "text";
 
 export const languages: readonly Language[] = ["json", "yaml", "hcl", "toml", "properties", "text"];
 
+/** A part of a line that is highlighted. `from` and `to` are offsets in the line. */
 export interface Token {
 	readonly from: number;
 	readonly to: number;
-	/** The name of the pattern's group, which is also a CSS class. */
+	/**
+	 * The name of the regular expression group that matched: `key`, `string`, `number`, `word` or `comment`. It is also a
+	 * CSS class.
+	 */
 	readonly kind: string;
 }
 
+/** Matches a quoted string, even if its closing quote is missing. */
 const text = /(?<string>"(?:[^"\\]|\\.)*"?|'[^']*'?)/;
+/**
+ * Matches a number or a literal such as `true`. It also consumes any other word, so that no part of that word is
+ * highlighted.
+ */
 const word = /(?<number>-?\b\d[\w.+-]*)|(?<word>\b(?:true|false|null|yes|no|on|off)\b)|[\w.-]+/;
 
 function pattern(...parts: readonly RegExp[]): RegExp {
@@ -17,8 +26,8 @@ function pattern(...parts: readonly RegExp[]): RegExp {
 }
 
 /**
- * One pattern per language, applied to one line at a time. Multi-line strings and comments are therefore highlighted
- * line by line.
+ * One pattern per language. It is applied to one line at a time, so strings and comments that span several lines are
+ * recognized only on their first line.
  */
 const patterns: Readonly<Record<Language, RegExp | undefined>> = {
 	json: pattern(/(?<key>"(?:[^"\\]|\\.)*"(?=\s*:))/, text, word),
@@ -32,6 +41,7 @@ const patterns: Readonly<Record<Language, RegExp | undefined>> = {
 /** Returns the parts of a line that are highlighted. */
 export function tokenize(line: string, language: Language): readonly Token[] {
 	const tokens: Token[] = [];
+	// Plain text has no pattern, so it gets one that highlights nothing.
 	for (const { index, 0: found, groups = {} } of line.matchAll(patterns[language] ?? /$^/g)) {
 		const kind = Object.keys(groups).find((name) => groups[name] !== undefined);
 		if (kind !== undefined) tokens.push({ from: index, to: index + found.length, kind });
