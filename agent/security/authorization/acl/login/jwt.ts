@@ -123,7 +123,6 @@ function readTimestamps(claims: JwtClaims, config: Pick<JwtConfig, "expirationLe
 	const claimMs = (name: string) => {
 		const seconds = claims[name] ?? 0;
 		if (typeof seconds === "number" && Number.isFinite(seconds)) return seconds * 1000;
-		// Consul reports a malformed timestamp with this misleading message.
 		throw aclInvalid("no known key successfully validated the token signature");
 	};
 
